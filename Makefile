@@ -110,8 +110,8 @@ race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keeps
 race: SKIP += TestFullLogs_.* TestRetention_.* TestLog_behavesLikePlainList TestRegionSessionEvents_stayWithinLimit TestRefresh_.*24000.*
 race: SKIP += TestRefresh_rarelyWritesToFullLedgerBelowLevel17 TestPutProvider_alwaysHasRoomForIssuersInUse
 race: ## test the concurrent packages with the race detector
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./admin ./admin/backup ./admin/connection ./admin/events ./admin/jobs ./admin/move ./admin/recovery ./admin/webhook ./httpapi/limit
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./httpapi/pages ./test/product/...
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./events/... ./admin ./admin/connection ./admin/move ./admin/recovery ./cmd/domicile/node/jobs ./httpapi/limit
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./console ./test/product/...
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module
@@ -251,7 +251,7 @@ upgrade: build ## test a rolling upgrade under load from every release to the cu
 
 .PHONY: bench
 bench: build etcd ## benchmark a 3-node region beside plain gin, plain raft and etcd, 100,000 users, and a SaaS with many organizations
-	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./admin/events
+	$(GO) test -run '^$$' -bench 'Access|Attributes' ./admin/access ./events
 	$(GO) test -run '^$$' -bench Google -benchtime 3x -timeout 20m ./test/product/google
 	$(GO) -C test/bench run . -binary $(CURDIR)/$(BIN) $(ARGS)
 

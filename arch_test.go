@@ -33,7 +33,7 @@ const module = "domicile"
 const everything = "..."
 
 // serviceImports lists what every service may import besides its own subpackages: domain types, commands, views and
-// shared utilities. Services must not import each other, cluster, or the root package of fsm.
+// shared utilities. Services import each other only where importTable says so, and never cluster or the root package of fsm.
 var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/...", "authserver", "mail", "text"}
 
 // importTable maps each package to the packages of this module that it may import. It does not apply to test files. A
@@ -68,27 +68,37 @@ var importTable = map[string][]string{
 	"cluster/agreement": {},
 	"cluster/raftfix":   {},
 	"cluster/storage":   {"fsm", "fsm/state", "internal/pause", "internal/seal"},
+	"cluster/backup":    serviceImports, // a service, which knows nothing of raft
 
-	"scim":          append([]string{"scim/..."}, serviceImports...),
+	"scim":          append([]string{"scim/filter", "scim/oauth", "scim/patch", "scim/schema", "scim/synclog"}, serviceImports...),
 	"scim/schema":   {},
 	"scim/filter":   {"scim/schema"},
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
-	"oidc":          append([]string{"oidc/..."}, serviceImports...),
-	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user. It uses oidc/match,
-	// which only reads a view, to check links.
-	"admin": append([]string{"admin/...", "fsm/feed", "oidc/match", "scim/schema"}, serviceImports...),
-
 	// googlesync is a SCIM client inside the node, so that there is only one way to provision users.
-	"admin/googlesync": append([]string{"admin/ledger", "oidc/match", "scim", "scim/schema"}, serviceImports...),
+	"scim/googlesync": append([]string{"admin/ledger", "oidc/match", "scim", "scim/schema"}, serviceImports...),
 
+	"oidc": append([]string{"oidc/..."}, serviceImports...),
+
+	"events": append([]string{"events", "admin/disclosure", "admin/ledger", "admin/paging", "fsm/feed"}, serviceImports...),
+
+	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user. It uses oidc/match,
+	// which only reads a view, to check links. The API also manages backups, the feed and webhooks.
+	"admin": append([]string{
+		"admin/...", "cluster/backup", "events", "events/webhook", "fsm/feed", "oidc/match", "scim/schema",
+	}, serviceImports...),
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
+	"console": {
+		"admin", "admin/...", "events", "httpapi/openapi", "oidc", "oidc/match", "fsm/directory", "internal/...", "text",
+	},
 	"httpapi": {
-		"httpapi/...", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory", "internal/...",
-		"authserver", "mail", "text",
+		"httpapi/...", "console", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory",
+		"internal/...", "authserver", "mail", "text",
 	},
 	"httpapi/limit": {},
+
+	"cmd/domicile/node/jobs": append([]string{"admin/access"}, serviceImports...),
 
 	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client that uses only the region's API
 
@@ -114,10 +124,10 @@ var libraries = []struct {
 	reason   string
 }{
 	{"github.com/gin-gonic/gin", []string{"httpapi", "httpapi/..."}, "only httpapi handles HTTP routing"},
-	{"github.com/hashicorp/raft", []string{"fsm", "cluster", "cluster/..."}, "raft stays behind the Proposer"},
+	{"github.com/hashicorp/raft", []string{"fsm", "cluster", "cluster/peer", "cluster/raftfix", "cluster/storage"}, "raft stays behind the Proposer"},
 	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "only one package accesses the log files"},
 	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "only one package accesses the log files"},
-	{"github.com/minio/minio-go", []string{"admin/backup"}, "only one package accesses buckets"},
+	{"github.com/minio/minio-go", []string{"cluster/backup"}, "only one package accesses buckets"},
 	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror uses a database; nodes never write to one"},
 	{"github.com/go-webauthn/webauthn", []string{"oidc/local"}, "only one package handles passkeys"},
 	{"github.com/crewjam/saml", []string{"internal/saml"}, "no SAML type leaves one package"},

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"domicile/admin/backup"
 	"domicile/admin/recovery"
+	"domicile/cluster/backup"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"domicile/admin/connection"
-	"domicile/admin/events"
 	"domicile/admin/ledger"
+	"domicile/events"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"

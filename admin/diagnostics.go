@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/backup"
 	"domicile/admin/connection"
+	"domicile/cluster/backup"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )

@@ -14,9 +14,9 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"domicile/admin/ledger"
+	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
-	"domicile/httpapi/pages"
 	"domicile/internal/api"
 	"domicile/internal/ui"
 	"domicile/oidc"
@@ -38,13 +38,13 @@ func (srv *server) consoleRoutes() []route {
 	routes := []route{
 		{http.MethodGet, pathConsole, classSignIn, srv.redirectToConsole, nil},
 		{http.MethodPost, "/language", classSignIn, srv.setLanguage, nil},
-		{http.MethodGet, pathConsole + "/:organization" + pages.ExportPage.Path + ".zip", classCSV, srv.exportHandler(), nil},
+		{http.MethodGet, pathConsole + "/:organization" + console.ExportPage.Path + ".zip", classCSV, srv.exportHandler(), nil},
 	}
-	return slices.Concat(routes, srv.pageRoutes(pathConsole+"/:organization", pages.OrganizationPages),
-		srv.pageRoutes(pages.RootURL(""), pages.RegionPages))
+	return slices.Concat(routes, srv.pageRoutes(pathConsole+"/:organization", console.OrganizationPages),
+		srv.pageRoutes(console.RootURL(""), console.RegionPages))
 }
 
-func (srv *server) pageRoutes(root string, all []pages.Page) []route {
+func (srv *server) pageRoutes(root string, all []console.Page) []route {
 	var routes []route
 	for i := range all {
 		page, path := &all[i], root+all[i].Path
@@ -65,14 +65,14 @@ func (srv *server) buildManagementLinks(ctx context.Context, principal oidc.Prin
 	if err != nil {
 		return nil, err
 	}
-	if home := pages.HomeURL(pages.OrganizationPages, caller, principal.Organization.Slug); home != "/" {
+	if home := console.HomeURL(console.OrganizationPages, caller, principal.Organization.Slug); home != "/" {
 		return []ui.Destination{{Name: principal.Organization.Name, URL: home}}, nil
 	}
 	teams, err := srv.Console.ListAdministeredTeams(ctx, principal.User, principal.Session)
 	var links []ui.Destination
 	for _, team := range teams {
 		links = append(links, ui.Destination{
-			Name: team.Name, URL: pages.RootURL(principal.Organization.Slug) + "/teams/" + string(team.ID),
+			Name: team.Name, URL: console.RootURL(principal.Organization.Slug) + "/teams/" + string(team.ID),
 		})
 	}
 	return links, err
@@ -94,9 +94,9 @@ func (srv *server) redirectToConsole(c *gin.Context) error {
 	o, caller, err := srv.resolveCallerOrganization(c)
 	switch {
 	case err == nil && o == nil:
-		return redirect(c, pages.RootURL(""))
+		return redirect(c, console.RootURL(""))
 	case err == nil:
-		return redirect(c, pages.HomeURL(pages.OrganizationPages, caller, o.Slug))
+		return redirect(c, console.HomeURL(console.OrganizationPages, caller, o.Slug))
 	case directory.KindOf(err) == directory.KindUnauthenticated:
 		return redirect(c, appendReturnTo(pathLogin, pathConsole))
 	default:
@@ -106,7 +106,7 @@ func (srv *server) redirectToConsole(c *gin.Context) error {
 
 // authorizePage authenticates the caller, finds the page's organization, and checks that the caller may open the page.
 // It also reports whether it has already written a response, such as a redirect to the sign-in page.
-func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.Request, handled bool, err error) {
+func (srv *server) authorizePage(c *gin.Context, page *console.Page) (req *console.Request, handled bool, err error) {
 	slug := c.Param("organization")
 	if move, moved := srv.Console.FindCompletedMove(c.Request.Context(), slug); moved {
 		return nil, true, srv.renderMovedPage(c, move)
@@ -137,7 +137,7 @@ func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 		return nil, false, directory.Errorf(directory.KindForbidden, "",
 			"your role in %s does not give you access to this page", o.Name)
 	}
-	return &pages.Request{
+	return &console.Request{
 		Context: c.Request.Context(), Console: srv.Console, Caller: caller, ID: c.Param("id"), Query: c.Request.URL.Query(),
 		Organization: o, Language: srv.preferredLanguage(c), Dismissed: srv.dismissedKeys(c),
 		AllowProbe: func() bool { return srv.Limiter.ChargeOrganization(o.ID, limit.Probe) == 0 },
@@ -146,22 +146,22 @@ func (srv *server) authorizePage(c *gin.Context, page *pages.Page) (req *pages.R
 
 // resolvePageOrganization returns the organization with the given slug, if the caller has access to it. An empty slug
 // selects the region's pages, which only the operator may open.
-func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (pages.Organization, error) {
+func (srv *server) resolvePageOrganization(c *gin.Context, caller api.Caller, slug string) (console.Organization, error) {
 	if slug == "" {
 		if caller.Authority != api.Operator {
-			return pages.Organization{}, directory.Errorf(directory.KindForbidden, "",
+			return console.Organization{}, directory.Errorf(directory.KindForbidden, "",
 				"only the service operator can do this")
 		}
-		return pages.Organization{}, nil
+		return console.Organization{}, nil
 	}
 	o, err := srv.Console.FindCallerOrganization(c.Request.Context(), caller, slug)
 	if directory.KindOf(err) == directory.KindNotFound {
 		err = directory.Errorf(directory.KindNotFound, "", "this organization does not exist, or you do not have access to it")
 	}
 	if err != nil {
-		return pages.Organization{}, err
+		return console.Organization{}, err
 	}
-	return pages.Organization{
+	return console.Organization{
 		ID: string(o.ID), Slug: o.Slug, Name: o.Name, Suspended: o.Suspended, SCIMOff: o.SCIM == directory.SCIMOff,
 	}, nil
 }
@@ -176,7 +176,7 @@ func (srv *server) renderOperatorSignIn(c *gin.Context) error {
 }
 
 // pageCSVHandler returns a handler that exports the list on a page as CSV.
-func (srv *server) pageCSVHandler(page *pages.Page) handler {
+func (srv *server) pageCSVHandler(page *console.Page) handler {
 	return func(c *gin.Context) error {
 		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
@@ -191,7 +191,7 @@ func (srv *server) pageCSVHandler(page *pages.Page) handler {
 }
 
 // pageGetHandler returns the GET handler of a console page.
-func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
+func (srv *server) pageGetHandler(all []console.Page, page *console.Page) handler {
 	return func(c *gin.Context) error {
 		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
@@ -221,7 +221,7 @@ func (srv *server) pageGetHandler(all []pages.Page, page *pages.Page) handler {
 // pagePostHandler returns the POST handler of a console page. The handler runs the action for the clicked button. It
 // then redirects, so that reloading the page does not resubmit the form. A rejected form is shown again with the user's
 // input.
-func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
+func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handler {
 	return func(c *gin.Context) error {
 		if err := parseMultipartForm(c.Request); err != nil {
 			return err
@@ -250,7 +250,7 @@ func (srv *server) pagePostHandler(all []pages.Page, page *pages.Page) handler {
 		}
 		form := shortHash(c.Request.URL.Path) + shortHash(req.Form.Encode())
 		if srv.lastSecretFormDigest(c) == form {
-			return srv.redirectWithFlash(c, req, page, pages.Result{
+			return srv.redirectWithFlash(c, req, page, console.Result{
 				Text: "This item was already created. Its secret cannot be shown again.",
 			})
 		}
@@ -310,23 +310,23 @@ var correctableKinds = []directory.Kind{
 
 // wrapInLayout wraps a page's content in the console layout, which includes the title, the menu and the current caller.
 func (srv *server) wrapInLayout(
-	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, content ui.Console,
+	c *gin.Context, all []console.Page, page *console.Page, req *console.Request, content ui.Console,
 ) ui.Console {
-	content.Frame, content.HomeURL, content.Organization = srv.frame(page.Title), pages.HomeURL(all, req.Caller,
+	content.Frame, content.HomeURL, content.Organization = srv.frame(page.Title), console.HomeURL(all, req.Caller,
 		req.Organization.Slug), req.Organization.Name
 	content.UserName = req.Language.FormatUserName(req.Caller.Name)
 	content.Navigation, content.Self = req.Navigation(all, page), c.Request.URL.RequestURI()
 	content.Operator = req.Caller.Authority == api.Operator
 	content.ViaSetupLink = req.Caller.ViaSetupLink
 	content.Suspended = req.Organization.Suspended
-	content.APICall, content.IsForbidden = req.APIEndpoint(page, srv.Region.URL), pages.NewForbiddenPathMatcher(all, req.Caller,
+	content.APICall, content.IsForbidden = req.APIEndpoint(page, srv.Region.URL), console.NewForbiddenPathMatcher(all, req.Caller,
 		req.Organization.Slug)
 	return content
 }
 
 // redirectWithFlash redirects the browser after a successful form submission. The next page shows the result as a flash
 // message.
-func (srv *server) redirectWithFlash(c *gin.Context, req *pages.Request, page *pages.Page, done pages.Result) error {
+func (srv *server) redirectWithFlash(c *gin.Context, req *console.Request, page *console.Page, done console.Result) error {
 	if done.Text != "" {
 		language := srv.preferredLanguage(c)
 		parts := []string{language.Text(done.Text, done.Args...), "", ""}

@@ -11,8 +11,8 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"domicile/admin/ledger"
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/api"
 	"domicile/internal/export"
 )
@@ -22,7 +22,7 @@ import (
 func (srv *server) exportHandler() handler {
 	var running sync.Map // keyed by organization ID
 	return func(c *gin.Context) error {
-		req, handled, err := srv.authorizePage(c, &pages.ExportPage)
+		req, handled, err := srv.authorizePage(c, &console.ExportPage)
 		if handled || err != nil {
 			return err
 		}

@@ -6,15 +6,15 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/ui"
 )
 
 // mergeConcurrentEdits merges a submitted form with any changes that other users have made since the page was loaded.
 // Fields that the user did not edit keep their current values. If both sides changed the same field, the result is a
 // conflict error. The page then shows both values, and resubmitting the form overwrites the other user's change.
-func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+func (srv *server) mergeConcurrentEdits(c *gin.Context, all []console.Page, page *console.Page, req *console.Request) error {
 	current := *req
 	current.Form, current.AllowProbe = nil, nil // a slow identity provider must not delay the action
 	data, err := page.Show(&current)
@@ -52,7 +52,7 @@ func (srv *server) mergeConcurrentEdits(c *gin.Context, all []pages.Page, page *
 // renderPageWithErrors renders a page with the errors of a rejected form or search. If conflictLink is not empty, it is
 // the path of the resource that caused the conflict.
 func (srv *server) renderPageWithErrors(
-	c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request, err error, conflictLink string,
+	c *gin.Context, all []console.Page, page *console.Page, req *console.Request, err error, conflictLink string,
 ) error {
 	data, loadErr := page.Show(req)
 	if loadErr != nil {
@@ -77,7 +77,7 @@ func (srv *server) renderPageWithErrors(
 }
 
 // renderPageWithInput renders a page with the submitted values filled into one of its forms.
-func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *pages.Page, req *pages.Request) error {
+func (srv *server) renderPageWithInput(c *gin.Context, all []console.Page, page *console.Page, req *console.Request) error {
 	req.Form.Del("back")
 	data, err := page.Show(req)
 	if err != nil {
@@ -89,7 +89,7 @@ func (srv *server) renderPageWithInput(c *gin.Context, all []pages.Page, page *p
 
 // restoreFormSecrets restores the secret fields that the user filled in before the form was rejected. Newly entered
 // values take precedence.
-func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
+func (srv *server) restoreFormSecrets(c *gin.Context, req *console.Request) {
 	for _, entry := range req.Form[ui.FieldKept] {
 		field, sealed, _ := strings.Cut(entry, " ")
 		if secret := srv.Console.OpenFormSecret(sealed, formSecretScope(c, req, field)...); secret != "" &&
@@ -101,6 +101,6 @@ func (srv *server) restoreFormSecrets(c *gin.Context, req *pages.Request) {
 }
 
 // formSecretScope returns the values that a sealed form secret is bound to: the actor, the page and the field.
-func formSecretScope(c *gin.Context, req *pages.Request, field string) []string {
+func formSecretScope(c *gin.Context, req *console.Request, field string) []string {
 	return []string{req.Caller.Actor, c.Request.URL.Path, field}
 }

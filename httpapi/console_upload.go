@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/saml"
 	"domicile/internal/ui"
 )
@@ -52,7 +52,7 @@ func parseMultipartForm(r *http.Request) error {
 		if err != nil {
 			return bodyReadError(err)
 		}
-		r.PostForm.Add(part.FormName(), pages.UploadPrefix+base64.StdEncoding.EncodeToString(content))
+		r.PostForm.Add(part.FormName(), console.UploadPrefix+base64.StdEncoding.EncodeToString(content))
 		isCutOff = len(content) > limit
 	}
 }

@@ -6,17 +6,17 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/googlesync"
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/google"
 	"domicile/internal/ui"
 	"domicile/oidc"
+	"domicile/scim/googlesync"
 )
 
 // startGoogleConsent sends the browser to Google. It returns to the given page of the organization's console.
-func (srv *server) startGoogleConsent(c *gin.Context, req *pages.Request, returnPath string) error {
-	if _, err := srv.Console.Authorize(pages.GoogleConsentOperation, req.NewCall()); err != nil {
+func (srv *server) startGoogleConsent(c *gin.Context, req *console.Request, returnPath string) error {
+	if _, err := srv.Console.Authorize(console.GoogleConsentOperation, req.NewCall()); err != nil {
 		return err
 	}
 	connection, err := srv.GoogleSync.PrepareConsent(c.Request.Context(), req.NewCall())
@@ -34,12 +34,12 @@ func (srv *server) startGoogleConsent(c *gin.Context, req *pages.Request, return
 func (srv *server) finishGoogleConsent(c *gin.Context, target string, callback oidc.Callback) error {
 	slug, path, _ := strings.Cut(strings.TrimPrefix(target, "/"), "/")
 	c.AddParam("organization", slug)
-	page := &pages.GoogleSyncPage
+	page := &console.GoogleSyncPage
 	req, handled, err := srv.authorizePage(c, page)
 	if handled || err != nil {
 		return err
 	}
-	if _, err := srv.Console.Authorize(pages.GoogleConsentOperation, req.NewCall()); err != nil {
+	if _, err := srv.Console.Authorize(console.GoogleConsentOperation, req.NewCall()); err != nil {
 		return err
 	}
 	srv.deleteCookie(c, srv.SignIn.TransactionCookieName(callback.Values))
@@ -50,20 +50,20 @@ func (srv *server) finishGoogleConsent(c *gin.Context, target string, callback o
 	if err != nil {
 		return srv.renderConsentFailure(c, req, "/"+path, explainConsentRefusal(err))
 	}
-	return srv.redirectWithFlash(c, req, page, pages.Result{Text: pages.GoogleConnectedText, Redirect: "/" + path})
+	return srv.redirectWithFlash(c, req, page, console.Result{Text: console.GoogleConnectedText, Redirect: "/" + path})
 }
 
 // renderConsentFailure renders a page that leads back to where the consent began. nextPath is the page that would have followed.
-func (srv *server) renderConsentFailure(c *gin.Context, req *pages.Request, nextPath string, err error) error {
-	page, httpErr := &pages.GoogleConsentFailurePage, toHTTPError(err)
+func (srv *server) renderConsentFailure(c *gin.Context, req *console.Request, nextPath string, err error) error {
+	page, httpErr := &console.GoogleConsentFailurePage, toHTTPError(err)
 	data, loadErr := page.Show(req)
 	if loadErr != nil {
 		return err
 	}
-	content := srv.wrapInLayout(c, pages.OrganizationPages, page, req, ui.Console{
+	content := srv.wrapInLayout(c, console.OrganizationPages, page, req, ui.Console{
 		File: page.File, Data: data, Errors: []ui.FormError{{Text: httpErr.translate(req.Language)}},
 	})
-	content.Self = req.URL(pages.FindGoogleConsentStart(nextPath)) // The callback's URL works only once.
+	content.Self = req.URL(console.FindGoogleConsentStart(nextPath)) // The callback's URL works only once.
 	return srv.render(c, httpErr.status, content)
 }
 

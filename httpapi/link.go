@@ -5,8 +5,8 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/ui"
 )
 
@@ -50,9 +50,9 @@ func (srv *server) redeemLink(c *gin.Context) error {
 	}
 	srv.setCookie(c, srv.linkCookieName(), cookie, lifetime)
 	if link.Organization == "" {
-		return redirect(c, pages.RootURL(""))
+		return redirect(c, console.RootURL(""))
 	}
-	return redirect(c, pages.HomeURL(pages.OrganizationPages, link.Caller, link.Organization))
+	return redirect(c, console.HomeURL(console.OrganizationPages, link.Caller, link.Organization))
 }
 
 // renderLinkError renders a page that explains why a link cannot be used.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
-	"domicile/httpapi/pages"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
 	"domicile/oidc"
@@ -262,9 +262,9 @@ func (srv *server) findLocalHome(c *gin.Context, sessionToken string) string {
 	if err != nil {
 		return "/"
 	}
-	return cmp.Or(pages.FindFirstSetupURL(&pages.Request{
+	return cmp.Or(console.FindFirstSetupURL(&console.Request{
 		Context: ctx, Console: srv.Console, Caller: caller, Dismissed: srv.dismissedKeys(c),
-		Organization: pages.Organization{ID: string(principal.Organization.ID), Slug: principal.Organization.Slug},
+		Organization: console.Organization{ID: string(principal.Organization.ID), Slug: principal.Organization.Slug},
 	}), "/")
 }
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
-	"domicile/httpapi/pages"
 	"domicile/internal/telemetry"
 )
 
@@ -198,7 +198,7 @@ func (srv *server) registerFallbackHandlers(engine *gin.Engine) {
 func isConsolePathWithTrailingSlash(r *http.Request) bool {
 	path := r.URL.Path
 	return r.Method == http.MethodGet && strings.HasSuffix(path, "/") &&
-		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, pages.RootURL("")+"/"))
+		(strings.HasPrefix(path, pathConsole+"/") || strings.HasPrefix(path, console.RootURL("")+"/"))
 }
 
 const apiRoot = "/api/"

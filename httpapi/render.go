@@ -12,9 +12,9 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
-	"domicile/httpapi/pages"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
@@ -114,7 +114,7 @@ func writeErrorPage(srv *server, c *gin.Context, httpErr *httpError, requestID s
 	var page bytes.Buffer
 	action, link, form := "Go to sign-in", pathLogin, url.Values(nil)
 	switch path := c.Request.URL.Path; {
-	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, pages.RootURL("")):
+	case !strings.HasPrefix(path, pathConsole+"/") && !strings.HasPrefix(path, console.RootURL("")):
 	case httpErr.status >= http.StatusTooManyRequests && c.Request.PostForm != nil:
 		// the error is temporary, so let the user submit the form again
 		action, form = "", c.Request.PostForm

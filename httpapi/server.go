@@ -16,7 +16,6 @@ import (
 
 	"domicile/admin"
 	"domicile/admin/brand"
-	"domicile/admin/googlesync"
 	"domicile/admin/phone"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
@@ -27,6 +26,7 @@ import (
 	"domicile/oidc/apps"
 	"domicile/oidc/local"
 	"domicile/scim"
+	"domicile/scim/googlesync"
 	"domicile/scim/oauth"
 )
 

@@ -9,21 +9,21 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"domicile/admin/connection"
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/ui"
 	"domicile/oidc"
 )
 
 // startTestSignIn starts a test sign-in for a connection or a connection request, and redirects the browser to the
 // identity provider. The test runs on a temporary ledger in which the connection is active.
-func (srv *server) startTestSignIn(c *gin.Context, req *pages.Request, test *pages.TestSignInSetup) error {
+func (srv *server) startTestSignIn(c *gin.Context, req *console.Request, test *console.TestSignInSetup) error {
 	req.ID = test.TargetID
 	request := oidc.StartRequest{Connection: directory.ConnectionID(test.Connection), ReturnTo: req.URL("/sign-in")}
 	name := testSignInName(req.Organization.Slug, req.ID, test.Ledger)
 	redirect, err := srv.SignIn.ForTestSignIn(test.Ledger, name).StartSignIn(c.Request.Context(), request)
 	if err != nil {
-		return srv.renderTestSignInResult(c, req, pages.TestSignInResult{}, err)
+		return srv.renderTestSignInResult(c, req, console.TestSignInResult{}, err)
 	}
 	return srv.sendToProvider(c, redirect)
 }
@@ -44,7 +44,7 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	request, _, _ = strings.Cut(request, ".")
 	c.AddParam("organization", slug)
 	c.AddParam("id", request)
-	req, handled, err := srv.authorizePage(c, &pages.TestSignInPage)
+	req, handled, err := srv.authorizePage(c, &console.TestSignInPage)
 	if handled || err != nil {
 		return err
 	}
@@ -55,9 +55,9 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	service := srv.SignIn.ForTestSignIn(ledger, name)
 	srv.deleteCookie(c, service.TransactionCookieName(callback.Values))
 	done, err := service.FinishSignIn(c.Request.Context(), callback)
-	result := pages.TestSignInResult{}
+	result := console.TestSignInResult{}
 	for _, claim := range service.Claims() {
-		result.Claims = append(result.Claims, pages.Value{Name: claim.Name, Text: claim.Value})
+		result.Claims = append(result.Claims, console.Value{Name: claim.Name, Text: claim.Value})
 	}
 	result.Readings, result.UntrustedDomain = service.Readings(), service.UntrustedDomain()
 	if err == nil {
@@ -80,7 +80,7 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 	return srv.renderTestSignInResult(c, req, result, err)
 }
 
-func (srv *server) renderTestSignInResult(c *gin.Context, req *pages.Request, result pages.TestSignInResult, err error) error {
+func (srv *server) renderTestSignInResult(c *gin.Context, req *console.Request, result console.TestSignInResult, err error) error {
 	if refusal, ok := errors.AsType[*oidc.Refusal](err); ok {
 		result.Reason, result.Expected, result.Received = string(refusal.Reason), refusal.Expected, refusal.Received
 	} else if err != nil {
@@ -89,8 +89,8 @@ func (srv *server) renderTestSignInResult(c *gin.Context, req *pages.Request, re
 	if err := result.SetTarget(req); err != nil {
 		return err
 	}
-	page := srv.wrapInLayout(c, pages.OrganizationPages, &pages.TestSignInPage, req,
-		ui.Console{File: pages.TestSignInPage.File, Data: result})
+	page := srv.wrapInLayout(c, console.OrganizationPages, &console.TestSignInPage, req,
+		ui.Console{File: console.TestSignInPage.File, Data: result})
 	page.APICall = "" // a test sign-in has no equivalent API call
 	return srv.render(c, http.StatusOK, page)
 }

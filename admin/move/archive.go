@@ -6,8 +6,8 @@ import (
 	"io"
 	"slices"
 
-	"domicile/admin/events"
 	"domicile/admin/ledger"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/events"
 	"domicile/admin/ledger"
+	"domicile/events"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"

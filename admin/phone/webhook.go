@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"domicile/admin/webhook"
+	"domicile/events/webhook"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
 )

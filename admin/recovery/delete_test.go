@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/events"
 	"domicile/admin/move"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

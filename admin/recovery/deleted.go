@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"domicile/admin/events"
 	"domicile/admin/ledger"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/events"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
-	"domicile/admin/backup"
 	"domicile/admin/ledger"
+	"domicile/cluster/backup"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/events"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/backup"
 	"domicile/admin/ledger"
+	"domicile/cluster/backup"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"domicile/admin/events"
+	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/backup"
 	"domicile/admin/ledger"
+	"domicile/cluster/backup"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"

@@ -29,7 +29,7 @@ type Console struct {
 	// SealSecret encrypts a submitted secret, so that a redisplayed form can keep the secret without revealing it.
 	SealSecret func(field, secret string) string
 	APICall    string        // equivalent API call, such as "GET /api/v1/…"
-	Data       any           // template data, defined in package httpapi/pages
+	Data       any           // template data, defined in package console
 	Content    template.HTML // set by Render
 }
 

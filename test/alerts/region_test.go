@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"domicile/admin/backup/backuptest"
+	"domicile/cluster/backup/backuptest"
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/region"
 )

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/events"
+	"domicile/events"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/events"
+	"domicile/events"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/admin/backup/backuptest"
+	"domicile/cluster/backup/backuptest"
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/region"
 	"domicile/test/wait"

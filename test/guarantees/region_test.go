@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/services"
 	"domicile/cmd/domicile/node/services/servicestest"
 	"domicile/fsm/directory"

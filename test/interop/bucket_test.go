@@ -19,7 +19,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/config"
 	"domicile/test/port"
 	"domicile/test/region"

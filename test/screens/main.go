@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"domicile/cmd/domicile/dev"
-	"domicile/httpapi/pages"
+	"domicile/console"
 	"domicile/internal/collections"
 	testregion "domicile/test/region"
 )
@@ -98,18 +98,18 @@ func (s *screenshotter) run(data string, wanted []string) error {
 			func(context.Context) error { return nil },
 		},
 		{
-			pages.RootURL(""),
-			pagePaths(pages.RootURL(""), pages.RegionPages),
+			console.RootURL(""),
+			pagePaths(console.RootURL(""), console.RegionPages),
 			func(browser context.Context) error { return signInAsOperator(browser, region) },
 		},
 		{"/", slices.Concat([]string{"/", "/account", "/logout"}, pageStates,
-			pagePaths(pages.RootURL(region.Organizations[0].Slug), pages.OrganizationPages)),
+			pagePaths(console.RootURL(region.Organizations[0].Slug), console.OrganizationPages)),
 			func(browser context.Context) error {
 				return signInAsOwner(browser, region.LoginURL, installation.IdP.Users[0])
 			}},
 	}
 	if o := installation.Google.Organization; o != nil {
-		root := pages.RootURL(o.Slug)
+		root := console.RootURL(o.Slug)
 		groups = slices.Insert(groups, 0, pageGroup{
 			root, collections.Map(googlePaths, func(path string) string { return root + path }),
 			func(browser context.Context) error { return signInAsOwner(browser, region.LoginURL, o.Administrator) },
@@ -161,7 +161,7 @@ func (s *screenshotter) captureGroup(t pageGroup, home string) error {
 	return nil
 }
 
-func pagePaths(root string, all []pages.Page) []string {
+func pagePaths(root string, all []console.Page) []string {
 	var paths []string
 	for _, page := range all {
 		paths = append(paths, root+page.Path)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/internal/api"
 	"domicile/internal/seal"

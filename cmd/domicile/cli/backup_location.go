@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node"
 	"domicile/cmd/domicile/node/config"

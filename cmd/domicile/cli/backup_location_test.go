@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"domicile/admin/auditfile"
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"domicile/admin/admintest"
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/services"
 	"domicile/internal/api"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/internal/api"
 )
 

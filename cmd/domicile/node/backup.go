@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"domicile/admin"
-	"domicile/admin/backup"
 	"domicile/cluster"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/api"
 	"domicile/internal/pause"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/api"
 	"domicile/internal/egress"

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"domicile/admin/backup"
 	"domicile/cluster"
+	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/egress"

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"domicile/admin"
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/fsm/command"
 	"domicile/internal/api"
 )

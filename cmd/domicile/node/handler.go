@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"time"
 
-	"domicile/admin/backup"
-	"domicile/admin/jobs"
 	"domicile/admin/phone"
 	"domicile/cluster"
+	"domicile/cluster/backup"
 	"domicile/cmd/domicile/node/config"
+	"domicile/cmd/domicile/node/jobs"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/state"
 	"domicile/httpapi"

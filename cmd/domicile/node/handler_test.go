@@ -3,8 +3,8 @@ package node
 import (
 	"testing"
 
-	"domicile/admin/jobs"
 	"domicile/cmd/domicile/node/config"
+	"domicile/cmd/domicile/node/jobs"
 )
 
 // Logout calls must not use the HTTP client's default timeouts. The defaults are meant for interactive requests, and

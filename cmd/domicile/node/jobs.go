@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"domicile/admin/brand"
-	"domicile/admin/jobs"
 	"domicile/cluster"
 	"domicile/cmd/domicile/node/config"
+	"domicile/cmd/domicile/node/jobs"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
 	"domicile/internal/egress"

@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"domicile/admin/jobs"
 	"domicile/cluster"
 	"domicile/cluster/storage"
 	"domicile/cmd/domicile/node/config"
+	"domicile/cmd/domicile/node/jobs"
 	"domicile/cmd/domicile/node/services"
 	"domicile/httpapi"
 	"domicile/internal/release"

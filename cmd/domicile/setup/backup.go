@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/internal/newfile"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/httpapi/pages"
+	"domicile/console"
 	"domicile/test/product/regiontest"
 )
 
@@ -31,8 +31,8 @@ func TestDangerousButtons_changeNothingBeforeConfirmation(t *testing.T) {
 	f.CreateResource("/scim-clients", `{"name":"Okta"}`)
 	f.CreateResource("/setup-links", `{"steps":["sign-in"]}`)
 	asked := make(map[string]bool)
-	for i := range pages.OrganizationPages {
-		page := &pages.OrganizationPages[i]
+	for i := range console.OrganizationPages {
+		page := &console.OrganizationPages[i]
 		path := strings.TrimPrefix(consolePagePath(f, page), "/console/acme")
 		shown := regiontest.Reply{Body: bulkActions.ReplaceAllString(getAsOwner(f, "/console/acme"+path), "")}
 		for _, button := range dangerousButton.FindAllStringSubmatch(shown.Body, -1) {
@@ -94,8 +94,8 @@ func TestPages_haveAtMostOnePrimaryButton(t *testing.T) {
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	putSCIMGroup(f, "Sales", f.ProvisionUser("sam"))
 	putSCIMGroup(f, "Sales")
-	for i := range pages.OrganizationPages {
-		path := consolePagePath(f, &pages.OrganizationPages[i])
+	for i := range console.OrganizationPages {
+		path := consolePagePath(f, &console.OrganizationPages[i])
 		if found := primaryButton.FindAllString(dialogContent.ReplaceAllString(getAsOwner(f, path), ""), -1); len(found) > 1 {
 			t.Errorf("%s has the primary buttons %q", path, found)
 		}

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/console"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
@@ -46,8 +46,8 @@ func setUpConsoleUsers(f *regiontest.OrgFixture) []consoleUser {
 
 // consolePagePath returns the path of a console page for this organization. It replaces any :id placeholder with the ID
 // of an existing resource.
-func consolePagePath(f *regiontest.OrgFixture, page *pages.Page) string {
-	path := pages.RootURL(f.Slug) + page.Path
+func consolePagePath(f *regiontest.OrgFixture, page *console.Page) string {
+	path := console.RootURL(f.Slug) + page.Path
 	if strings.Contains(path, "/sync-log/") {
 		f.Propose(&command.AppendSyncLog{
 			Rows: []directory.SyncRow{{Actor: "operator", Resource: "User", Name: "ann", Status: 400}},
@@ -81,8 +81,8 @@ func TestConsole_enforcesPermissions(t *testing.T) {
 	putSCIMGroup(f, "Sales")
 	other := env.NewOrgFixture("umbrella")
 	for _, who := range setUpConsoleUsers(f) {
-		for i := range pages.OrganizationPages {
-			page := &pages.OrganizationPages[i]
+		for i := range console.OrganizationPages {
+			page := &console.OrganizationPages[i]
 			address, want := consolePagePath(f, page), http.StatusForbidden
 			if page.Requires.Allows(who.caller) {
 				want = http.StatusOK

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"domicile/console"
 	"domicile/fsm/directory"
-	"domicile/httpapi/pages"
 	"domicile/test/product/regiontest"
 )
 
@@ -33,14 +33,14 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 	})
 	env.Do(regiontest.AdminRequest{Method: "GET", Path: "/api/v1/backup"}) // the region's page reports this backup
 	operator := env.SignInAsOperator()
-	for i := range pages.RegionPages {
+	for i := range console.RegionPages {
 		resource := application
-		if strings.HasPrefix(pages.RegionPages[i].Path, "/webhooks") {
+		if strings.HasPrefix(console.RegionPages[i].Path, "/webhooks") {
 			resource = webhook
-		} else if strings.HasPrefix(pages.RegionPages[i].Path, "/apis") {
+		} else if strings.HasPrefix(console.RegionPages[i].Path, "/apis") {
 			resource = invoices
 		}
-		address := strings.Replace(pages.RootURL("")+pages.RegionPages[i].Path, ":id", resource["id"].(string), 1)
+		address := strings.Replace(console.RootURL("")+console.RegionPages[i].Path, ":id", resource["id"].(string), 1)
 		for who, c := range map[string]struct {
 			ask  regiontest.AdminRequest
 			want int
@@ -56,11 +56,11 @@ func TestConsole_regionPagesRequireOperator(t *testing.T) {
 			}
 		}
 	}
-	for i := range pages.OrganizationPages {
+	for i := range console.OrganizationPages {
 		if got := env.Do(regiontest.AdminRequest{
-			Method: "GET", Path: consolePagePath(f, &pages.OrganizationPages[i]), LinkCookie: operator,
+			Method: "GET", Path: consolePagePath(f, &console.OrganizationPages[i]), LinkCookie: operator,
 		}); got.Status != http.StatusOK {
-			t.Errorf("the operator opens %s: %d\n%s", consolePagePath(f, &pages.OrganizationPages[i]), got.Status, got.Body)
+			t.Errorf("the operator opens %s: %d\n%s", consolePagePath(f, &console.OrganizationPages[i]), got.Status, got.Body)
 		}
 	}
 }

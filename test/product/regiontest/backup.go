@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"domicile/admin/admintest"
-	"domicile/admin/backup"
+	"domicile/cluster/backup"
 	"domicile/internal/api"
 )
 

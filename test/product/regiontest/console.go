@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/httpapi/pages"
+	"domicile/console"
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
@@ -72,7 +72,7 @@ func (tn *Tenant) FillIn(b *oidctest.Browser, path, action string, fields ...str
 func (f *OrgFixture) SubmitAsOwner(path string, form url.Values) Reply {
 	f.Env.T.Helper()
 	return f.Env.Do(AdminRequest{
-		Method: "POST", Path: pages.RootURL(f.Slug) + path, Body: form.Encode(),
+		Method: "POST", Path: console.RootURL(f.Slug) + path, Body: form.Encode(),
 		ContentType: "application/x-www-form-urlencoded",
 		Session:     f.Owner, Site: "same-origin",
 	})

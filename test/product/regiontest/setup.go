@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"domicile/httpapi/pages"
+	"domicile/console"
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
@@ -25,10 +25,10 @@ func (tn *Tenant) SaveCredentials(b *oidctest.Browser, query string, fields ...s
 // WantProgress checks the steps that an owner sees. A finished step is prefixed with +, and a waiting one with ?.
 func (tn *Tenant) WantProgress(want string) {
 	tn.Env.T.Helper()
-	steps, err := pages.LoadSetupSteps(&pages.Request{
+	steps, err := console.LoadSetupSteps(&console.Request{
 		Context: tn.Env.T.Context(), Console: tn.Env.Nodes[0].Services().Console,
 		Caller:       api.Caller{Authority: api.Owner, Organization: string(tn.ID)},
-		Organization: pages.Organization{ID: string(tn.ID), Slug: tn.Slug},
+		Organization: console.Organization{ID: string(tn.ID), Slug: tn.Slug},
 	})
 	var got []string
 	for _, step := range steps {

@@ -13,10 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/admin"
-	"domicile/admin/backup"
-	"domicile/admin/googlesync"
 	"domicile/admin/ledger"
 	"domicile/admin/phone"
+	"domicile/cluster/backup"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -33,6 +32,7 @@ import (
 	"domicile/oidc/apps"
 	"domicile/oidc/local"
 	"domicile/scim"
+	"domicile/scim/googlesync"
 	"domicile/scim/oauth"
 	"domicile/scim/synclog"
 )

@@ -1,0 +1,84 @@
+package console
+
+import (
+	"slices"
+
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+var apiPages = []Page{
+	{
+		Path: "/apis", Title: "APIs", Section: sectionApplications, File: "apis", Requires: api.Do.ListAPIs,
+		Show: showAPIs, Actions: map[string]Action{"create": createAPI},
+	},
+	{
+		Path: "/apis/:id", Title: "API", Parent: "/apis", File: "api",
+		Requires: api.Do.GetAPI, Show: showAPI, Actions: map[string]Action{
+			"save":   newFormAction(api.Do.UpdateAPI, Result{Text: "The API was updated."}),
+			"rotate": rotateAPISecret,
+			"finish": newButtonAction(api.Do.FinishAPIRotation, Result{Text: "The previous secret is no longer valid."}),
+			"delete": withImpact(countLosingAPI, withConfirmation(deleteAPIPrompt,
+				newButtonAction(api.Do.DeleteAPI, Result{Text: "The API was deleted.", Redirect: "/apis"}))),
+		},
+	},
+}
+
+// apiData is the data for the pages that list and edit APIs.
+type apiData struct {
+	api.API                // the initial values of the form
+	All          []api.API // only on the list page
+	applications []api.Application
+}
+
+// applicationChoice is the checkbox for one application.
+type applicationChoice struct {
+	ID, Name string
+	Checked  bool
+}
+
+// Choices returns a checkbox for each of the region's applications, given the IDs of the checked ones.
+func (d apiData) Choices(checked []string) []applicationChoice {
+	return collections.Map(d.applications, func(a api.Application) applicationChoice {
+		return applicationChoice{a.ID, a.Name, slices.Contains(checked, a.ID)}
+	})
+}
+
+func showAPIs(req *Request) (any, error) {
+	all, err := runOp(req, api.Do.ListAPIs, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	applications, err := runOp(req, api.Do.ListApplications, api.None{})
+	return apiData{All: all.APIs, applications: applications.Applications}, err
+}
+
+func showAPI(req *Request) (any, error) {
+	current, err := runOp(req, api.Do.GetAPI, api.None{}, req.ID)
+	if err != nil {
+		return nil, err
+	}
+	applications, err := runOp(req, api.Do.ListApplications, api.None{})
+	return apiData{API: current, applications: applications.Applications}, err
+}
+
+func createAPI(req *Request) (Result, error) {
+	return showAPISecret(runOpWithForm(req, api.Do.CreateAPI, req.Form))
+}
+
+func rotateAPISecret(req *Request) (Result, error) {
+	return showAPISecret(runOp(req, api.Do.RotateAPISecret, api.None{}, req.ID))
+}
+
+func showAPISecret(created api.CreatedAPI, err error) (Result, error) {
+	return Result{File: "client-secret", Created: true, Data: clientSecretData{
+		Name: created.Name, Next: "/region/apis/" + created.ID, Secret: string(created.Secret),
+		Values: []Value{{"Identifier", created.Identifier}, {"Issuer", created.Issuer}, {"Client ID", created.ID}},
+	}}, err
+}
+
+var deleteAPIPrompt = confirmPrompt{
+	Title:  "Delete the API?",
+	Text:   "Applications and machine clients will no longer get tokens for this API, and introspection will stop working.",
+	Button: "Delete API",
+}

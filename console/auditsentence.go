@@ -1,0 +1,236 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"domicile/admin"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+// describeAuditRow returns the sentence for an audit log entry, and the details that the sentence does not cover.
+func (req *Request) describeAuditRow(
+	row *api.AuditRow, actor sentencePart, subject auditPhrase, details []auditPhrase,
+) (sentence, []auditPhrase) {
+	values := map[string]sentencePart{
+		"actor": actor, "subject": {Name: subject.Name, URL: subject.URL}, "event": {Name: row.Event},
+	}
+	if isAboutUser := strings.HasPrefix(row.Event, "user") || row.Event == "access.changed"; isAboutUser && subject.URL == "" {
+		values["subject"] = sentencePart{Text: req.Language.Text("a former user")}
+	}
+	format := cmp.Or(auditEvents[row.Event], "{actor} caused the event {event}")
+	switch change := findAuditChange(row, "active"); {
+	case row.Event == "user.changed" && change.New != "":
+		format = map[bool]string{true: userReactivated, false: userDeactivated}[change.New == "true"]
+		details = slices.DeleteFunc(details, func(p auditPhrase) bool { return p.Label == "active" })
+	case row.Event == "users.converted":
+		format, details = cmp.Or(chooseConversionSentence(row), format), nil
+	case row.Event == "connection.algorithm" && !strings.Contains(row.Detail, " "): // the first sign-in does this by itself
+		format = "The signing algorithm of the connection {subject} was recorded"
+	case row.Event == "connection.changed" && row.Actor == "connection:"+row.Subject:
+		format = "The connection {subject} was updated from its metadata URL"
+	case isAboutSetupLink(row):
+		format = setupLinkEvents[row.Event].named
+		if subject.Name == admin.DefaultSetupLinkName || subject.Name == row.Subject {
+			format, subject = setupLinkEvents[row.Event].unnamed, auditPhrase{}
+		}
+	case row.Event == "users.renamed", row.Event == "google.approved", row.Event == "google.readmitted":
+		details = nil
+	case row.Event == "team.changed" && findAuditChange(row, "name").Old != "":
+		format = "{actor} renamed the team {subject}"
+	case row.Event == "team.changed" && len(row.Changes) > 0:
+		format = "{actor} created the team {subject}"
+	case row.Event == "sessions.ended" && row.Subject == "all":
+		format = "{actor} ended all sessions"
+	case row.Event == "sessions.ended" && subject.URL == "":
+		format = "{actor} ended sessions"
+	case row.Event == "access.changed":
+		if grant := chooseGrantSentence(details); grant != "" {
+			values["role"] = sentencePart{Name: req.Language.Label(details[0].Role)}
+			values["team"] = sentencePart{Name: details[0].Name, URL: details[0].URL}
+			format, details = grant, nil
+		}
+	}
+	if !strings.Contains(format, "{subject}") && subject.URL != "" {
+		details = slices.Insert(details, 0, subject)
+	}
+	if strings.Contains(format, "%d") {
+		count, _ := strconv.Atoi(row.Detail)
+		return fillSentence(req.Language.Text(format, count), values), details
+	}
+	return fillSentence(req.Language.Text(format), values), details
+}
+
+// setupLinkEvents holds the sentences for the events of keys that are setup links.
+var setupLinkEvents = map[string]struct{ named, unnamed string }{
+	"key.created": {"{actor} created the setup link {subject}", "{actor} created a setup link"},
+	"key.deleted": {"{actor} revoked the setup link {subject}", "{actor} revoked a setup link"},
+	"key.opened":  {"The setup link {subject} was opened", "A setup link was opened"},
+}
+
+// isAboutSetupLink reports whether an entry's subject is a setup link. Entries do not record the kind of a key, but only setup
+// links have setup permissions.
+func isAboutSetupLink(row *api.AuditRow) bool {
+	if row.Event == "key.opened" { // a console link is opened in its creator's name
+		return row.Actor == directory.ActorKeyPrefix+row.Subject
+	}
+	_, isAboutKey := setupLinkEvents[row.Event]
+	permissions := findAuditChange(row, "rights")
+	return isAboutKey && strings.Contains(permissions.Old+permissions.New, ":set-up")
+}
+
+// findAuditChange returns the change of a field, or the zero value if the entry has none.
+func findAuditChange(row *api.AuditRow, field string) api.AuditChange {
+	if i := slices.IndexFunc(row.Changes, func(c api.AuditChange) bool { return c.Field == field }); i >= 0 {
+		return row.Changes[i]
+	}
+	return api.AuditChange{}
+}
+
+// chooseConversionSentence returns the sentence for converted users. It returns "" if the entry does not record the new
+// source, as is the case before level 12.
+func chooseConversionSentence(row *api.AuditRow) string {
+	sentences := map[string]string{"scim": userConvertedToSCIM, "invited": userConvertedToManual}
+	if row.Subject == "" {
+		sentences = map[string]string{
+			"scim": "{actor} converted %d users to SCIM", "invited": "{actor} switched %d users to manual management",
+		}
+	}
+	return sentences[findAuditChange(row, "source").New]
+}
+
+// chooseGrantSentence returns the sentence for a change of one manual assignment, or "" if several have changed.
+func chooseGrantSentence(grants []auditPhrase) string {
+	if len(grants) == 0 || slices.ContainsFunc(grants, func(p auditPhrase) bool { return p != grants[0] }) {
+		return ""
+	}
+	switch grant := grants[0]; {
+	case grant.Sign == "" || strings.Contains(grant.Role, " "): // the team's name is no longer known
+		return ""
+	case grant.Name == "" && grant.Sign == "+":
+		return "{actor} gave {subject} the role {role}"
+	case grant.Name == "":
+		return "{actor} removed the role {role} from {subject}"
+	case grant.Sign == "+":
+		return "{actor} gave {subject} the role {role} in the team {team}"
+	}
+	return "{actor} removed the manual assignment of {subject} to the team {team}"
+}
+
+// auditEvents maps audit event types to their sentences. A sentence with %d takes the number in the entry's detail text.
+var auditEvents = map[string]string{
+	"access.changed":                     "{actor} changed the access of {subject}",
+	"access.rules_changed":               "{actor} changed the group mappings",
+	"api.changed":                        "{actor} saved the API {subject}",
+	"api.deleted":                        "{actor} deleted the API {subject}",
+	"application.changed":                "{actor} saved the application {subject}",
+	"application.deleted":                "{actor} deleted the application {subject}",
+	"archive.copied":                     "{actor} created a test copy of {subject}",
+	"archive.taken":                      "{actor} created an archive to move {subject}",
+	"backup.taken":                       "{actor} created a backup",
+	"brand.changed":                      "{actor} changed the brand of {subject}",
+	"brand.deleted":                      "{actor} removed the brand of {subject}",
+	"client.created":                     "{actor} created the OAuth client {subject}",
+	"client.secret_created":              "{actor} created a new secret for the OAuth client {subject}",
+	"client.secret_revoked":              "{actor} revoked the previous secret of the OAuth client {subject}",
+	"client.deleted":                     "{actor} deleted the OAuth client {subject}",
+	"connection.legacy_changed":          "{actor} changed the legacy values of the connection {subject}",
+	"connection.algorithm":               "{actor} changed the signing algorithm of the connection {subject}",
+	"connection.changed":                 "{actor} saved the connection {subject}",
+	"connection.deleted":                 "{actor} deleted the connection {subject}",
+	"credentials.deleted":                "{actor} deleted the passkeys and recovery codes of {subject}",
+	"credentials.link_made":              "{actor} sent an enrollment link to {subject}",
+	"credentials.passkey_added":          "{actor} added a passkey for {subject}",
+	"credentials.passkey_deleted":        "{actor} deleted a passkey of {subject}",
+	"credentials.recovery_changed":       "{actor} replaced the recovery codes of {subject}",
+	"domain.claimed":                     "{actor} added the domain {subject}",
+	"domain.deleted":                     "{actor} removed the domain {subject}",
+	"domain.lost":                        "{actor} marked the domain {subject} as lost",
+	"domain.missing":                     "{actor} could not find the DNS record of the domain {subject}",
+	"domain.verified":                    "{actor} verified the domain {subject}",
+	"google.approved":                    "{actor} approved changes from Google Workspace",
+	"google.connected":                   "{actor} connected Google Workspace",
+	"google.disconnected":                "{actor} disconnected Google Workspace",
+	"google.readmitted":                  "{actor} readmitted a user from Google Workspace",
+	"google.selection_changed":           "{actor} changed what is provisioned from Google Workspace",
+	"group.deleted":                      "{actor} deleted the group {subject}",
+	"key.created":                        "{actor} created the key {subject}",
+	"key.deleted":                        "{actor} revoked the key {subject}",
+	"key.opened":                         "{actor} opened a link",
+	"link.deleted":                       "{actor} unlinked an account from the connection {subject}",
+	"loss.restore_ended":                 "{actor} removed access that had been restored",
+	"loss.restored":                      "{actor} restored lost access",
+	"machine_client.created":             "{actor} created the machine client {subject}",
+	"machine_client.deleted":             "{actor} revoked the machine client {subject}",
+	"member.allowed":                     "{actor} allowed the node {subject} to rejoin",
+	"member.joined":                      "{actor} added the node {subject}",
+	"member.kept":                        "{actor} resolved a data mismatch by keeping the data of the node {subject}",
+	"member.removed":                     "{actor} removed the node {subject}",
+	"move.cancelled":                     "{actor} canceled the move of {subject}",
+	"move.consented":                     "{actor} consented to the move of {subject}",
+	"move.frozen":                        "{actor} froze {subject} for the move",
+	"move.requested":                     "{actor} requested to move {subject}",
+	"move.unfrozen":                      "{actor} unfroze {subject}",
+	"organization.arrived":               "{actor} moved {subject} to this cluster",
+	"organization.changed":               "{actor} changed the settings of {subject}",
+	"organization.copied":                "{actor} imported the test copy {subject}",
+	"organization.created":               "{actor} created the organization {subject}",
+	"organization.deleted":               "{actor} deleted the organization {subject}",
+	"organization.imported":              "{actor} imported data",
+	"organization.moved":                 "{actor} moved {subject} to another cluster",
+	"organization.recovered":             "{actor} restored {subject} from a backup",
+	"organization.reference_ids_changed": "{actor} changed reference IDs in {subject}",
+	"organization.restored":              "{actor} restored the deleted organization {subject}",
+	"organization.resumed":               "{actor} lifted the suspension of {subject}",
+	"organization.suspended":             "{actor} suspended the organization {subject}",
+	"region.restored":                    "{actor} confirmed the restore of the region",
+	"request.active":                     "{actor} enabled the connection {subject}",
+	"request.applied":                    "{actor} applied the request for the disabled connection {subject}",
+	"request.approved":                   "{actor} approved the connection request for {subject}",
+	"request.changed":                    "{actor} saved the connection request for {subject}",
+	"request.changes_requested":          "{actor} returned the connection request for {subject}",
+	"request.deleted":                    "{actor} deleted the connection request for {subject}",
+	"request.disabled":                   "{actor} disabled the connection {subject}",
+	"request.draft":                      "{actor} withdrew the connection request for {subject}",
+	"request.submitted":                  "{actor} submitted the connection request for {subject}",
+	"request.tested":                     "{actor} passed a test sign-in with {subject}",
+	"role.changed":                       "{actor} saved the role {subject}",
+	"role.deleted":                       "{actor} deleted the role {subject}",
+	"root.moved":                         "{actor} changed the root account’s email address to {subject}",
+	"root.taken_back":                    "{actor} changed the root account’s email address back to {subject}",
+	"schema.changed":                     "{actor} saved the schema {subject}",
+	"schema.deleted":                     "{actor} deleted the schema {subject}",
+	"scim.active":                        "{actor} enabled directory sync",
+	"scim.approved":                      "{actor} approved directory sync",
+	"scim.off":                           "{actor} disabled directory sync",
+	"scim.requested":                     "{actor} requested directory sync",
+	"secrets.resealed":                   "{actor} re-encrypted secrets with a new key",
+	"session.break_glass":                "{subject} signed in with a break-glass account",
+	"session.local":                      "{subject} signed in with a passkey or code",
+	"sessions.ended":                     "{actor} ended sessions of {subject}",
+	"settings.changed":                   "{actor} changed the region’s settings",
+	"team.changed":                       "{actor} saved the team {subject}",
+	"team.deleted":                       "{actor} deleted the team {subject}",
+	"team.reference_id_changed":          "{actor} changed the reference ID of the team {subject}",
+	"token.created":                      "{actor} created the SCIM token {subject}",
+	"token.revoked":                      "{actor} revoked the SCIM token {subject}",
+	"user.changed":                       "{actor} updated {subject}",
+	"user.created":                       "{subject} was added",
+	"user.deleted":                       "{actor} deleted {subject}",
+	"user.erased":                        "{actor} erased {subject}",
+	"user.handed_over":                   "{actor} took over the imported user {subject}",
+	"user.invited":                       "{actor} invited {subject}",
+	"user.invited_again":                 "{actor} resent the invitation to {subject}",
+	"user.moved":                         "{actor} changed the email address of {subject}",
+	"user.phone_changed":                 "{actor} changed the phone number of {subject}",
+	"user.reference_id_changed":          "{actor} changed the reference ID of {subject}",
+	"user.replaced":                      "{actor} replaced a user with {subject}",
+	"user.restored":                      "{actor} restored {subject}",
+	"users.converted":                    "{actor} changed who manages %d users",
+	"users.renamed":                      "{actor} changed the user names of %d users",
+	"webhook.changed":                    "{actor} saved the webhook {subject}",
+	"webhook.deleted":                    "{actor} deleted the webhook {subject}",
+}

@@ -1,0 +1,258 @@
+package console
+
+import (
+	"slices"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/internal/idp"
+)
+
+var directorySyncPages = []Page{
+	{
+		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
+		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
+			"request": requestDirectorySync, "activate": activateDirectorySync,
+			"withdraw":        newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
+			"create-token":    createSCIMToken,
+			"revoke-token":    revokeSCIMToken,
+			"create-client":   createSCIMClient,
+			"delete-client":   deleteSCIMClient,
+			"approve-client":  approveSCIMClient,
+			"rotate-secret":   rotateSCIMSecret,
+			"finish-rotation": finishSCIMRotation,
+			"approve": newFormAction(api.Do.ApproveDirectorySync, Result{
+				Text: "Directory sync was approved. An owner can now enable it.",
+			}),
+			"return": newFormAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
+			"pause":  pauseSync, "resume": resumeSync,
+		},
+	},
+	GoogleSyncPage,
+	googleGroupsPage,
+}
+
+var requestDirectorySync = newButtonAction(api.Do.RequestDirectorySync, Result{Text: "Directory sync was requested."})
+
+func activateDirectorySync(req *Request) (Result, error) {
+	text := "Directory sync is enabled. Now create a token."
+	if hasToDoWithGoogle(req) {
+		text = "Directory sync is enabled."
+	}
+	return newButtonAction(api.Do.ActivateDirectorySync, Result{Text: text})(req)
+}
+
+// directorySyncData is the data for the directory sync page.
+type directorySyncData struct {
+	api.Organization
+	Status        status
+	NeedsMappings bool // the setup's step for groups is still open
+
+	Tokens           []api.ScimToken
+	Clients          []api.ScimClient
+	LastUsed         *time.Time    // time at which any SCIM token was last used; nil if the identity provider has not connected yet
+	Provider         *idp.Provider // the identity provider used for sign-in; nil if there is none yet
+	Guides           []idp.Provider
+	Failures         int              // number of recent failures that are unresolved; 0 if the caller may not read the logs
+	Stops            []*attentionItem // why requests no longer arrive; empty if the caller may not read the logs
+	RejectedRequests int              // number of requests without a valid token, while the first valid one is awaited
+
+	Google       *api.GoogleSync // nil if Google Workspace is not connected
+	GoogleSignIn googleSignIn
+
+	NotInPlan planGaps
+}
+
+// PrefersGoogle reports whether connecting Google Workspace, and not creating a token, is the next step.
+func (d directorySyncData) PrefersGoogle() bool {
+	return d.Google == nil && d.GoogleSignIn.Exists && len(d.Tokens)+len(d.Clients) == 0
+}
+
+// ReplacesTokens reports whether a new token replaces all others.
+func (d directorySyncData) ReplacesTokens() bool { return d.TokenMode == "single" }
+
+// Advice returns what to do about a client's secrets, or nil.
+func (directorySyncData) Advice(client api.ScimClient) *secretAdvice { return adviseOnSecrets(client) }
+
+func showDirectorySync(req *Request) (any, error) {
+	data, err := loadDirectorySync(req)
+	if err == nil {
+		data.NotInPlan, err = loadPlanGaps(req)
+	}
+	if err == nil {
+		data.LastUsed, err = req.Console.FindLastSyncRequest(req, req.NewCall())
+	}
+	var health api.Health
+	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
+		health, err = runOp(req, api.Do.GetHealth, api.None{})
+	}
+	if data.PrefersGoogle() { // A token would be for another identity provider, so Google's labels and steps would mislead.
+		data.Provider = nil
+	}
+	if data.Google != nil { // A setup link may not read the health.
+		health.GoogleProblems = data.Google.Problems
+	}
+	data.Failures, data.Stops = len(health.SyncFailures), findSyncStops(req, &health)
+	data.Status = findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil)
+	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
+		return data, err
+	}
+	var setup setupState
+	err = setup.loadAccess(req)
+	data.NeedsMappings = !setup.areGroupsMapped()
+	return data, err
+}
+
+func loadDirectorySync(req *Request) (data directorySyncData, err error) {
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
+	if err != nil {
+		return data, err
+	}
+	tokens, err := runOp(req, api.Do.ListScimTokens, api.None{})
+	if err != nil {
+		return data, err
+	}
+	clients, err := runOp(req, api.Do.ListScimClients, api.None{})
+	if err != nil {
+		return data, err
+	}
+	data = directorySyncData{
+		Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients, Guides: idp.All, RejectedRequests: tokens.RejectedRequests,
+	}
+	allTokens := slices.Clone(tokens.Tokens)
+	for _, client := range clients.Clients {
+		allTokens = append(allTokens, client.Tokens...)
+	}
+	for _, token := range allTokens {
+		if token.LastUsed != nil && (data.LastUsed == nil || token.LastUsed.After(*data.LastUsed)) {
+			data.LastUsed = token.LastUsed
+		}
+	}
+	if data.Google, err = findGoogleSync(req); err != nil {
+		return data, err
+	}
+	if data.GoogleSignIn, err = findGoogleSignIn(req); err != nil {
+		return data, err
+	}
+	data.Provider, err = findSignInProvider(req)
+	return data, err
+}
+
+// findSignInProvider returns the identity provider of the organization's first connection, or nil if there is no
+// connection. It also returns nil for a setup link without the sign-in step, which cannot read connections.
+func findSignInProvider(req *Request) (*idp.Provider, error) {
+	if !api.Do.ListConnections.Allows(req.Caller) {
+		return nil, nil
+	}
+	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
+	if err != nil || len(connections.Connections) == 0 {
+		return nil, err
+	}
+	return providerForRegistration(&connections.Connections[0].Registration), nil
+}
+
+// createdCredentials is the data for the page that shows a new token or client secret. The secret is shown only once. The
+// page also lists the other values that the user must enter at the identity provider.
+type createdCredentials struct {
+	Title        string
+	Values       []Value
+	RevokedCount int // number of older tokens that were revoked
+}
+
+// Value is labeled text, such as a URL for the user to copy. Name is the label, which is either a translatable string
+// or the identity provider's own term.
+type Value struct{ Name, Text string }
+
+// replacementPrompt asks before a new token replaces another.
+var replacementPrompt = confirmPrompt{
+	Title: "Replace the current token?", Button: "Replace token",
+	Text: "A new token replaces all others immediately. Directory sync stops until you paste the new token into your identity provider.",
+}
+
+func createSCIMToken(req *Request) (Result, error) {
+	data, err := loadDirectorySync(req)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case data.ReplacesTokens() && len(data.Tokens) > 0:
+		return withConfirmation(replacementPrompt, createAndShowSCIMToken)(req)
+	}
+	return createAndShowSCIMToken(req)
+}
+
+func createAndShowSCIMToken(req *Request) (Result, error) {
+	token, err := runOpWithForm(req, api.Do.CreateScimToken, req.Form)
+	if err != nil {
+		return Result{}, err
+	}
+	base, name := "SCIM base URL", "Token"
+	if provider, err := findSignInProvider(req); err == nil && provider != nil {
+		base, name = provider.Sync.BaseURLLabel, provider.Sync.TokenLabel
+	}
+	return Result{Created: true, File: "new-credentials", Data: createdCredentials{
+		Title:        "Your new token",
+		Values:       []Value{{base, token.SCIMBase}, {name, string(token.Token)}},
+		RevokedCount: len(token.Revoked),
+	}}, nil
+}
+
+var revokeSCIMToken = withConfirmation(confirmPrompt{
+	Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
+}, newButtonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id"))
+
+func createSCIMClient(req *Request) (Result, error) {
+	client, err := runOpWithForm(req, api.Do.CreateScimClient, req.Form)
+	if err != nil {
+		return Result{}, err
+	}
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
+	if err != nil {
+		return Result{}, err
+	}
+	values := []Value{
+		{"SCIM base URL", organization.SCIMBase}, {"Client ID", client.ID}, {"Client secret", string(client.Secret)},
+		{"Token URL", client.TokenURL},
+	}
+	if len(client.RedirectURIs) > 0 {
+		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
+	}
+	return Result{
+		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
+	}, nil
+}
+
+func rotateSCIMSecret(req *Request) (Result, error) {
+	client, err := runOpWithForm(req, api.Do.RotateScimClientSecret, req.Form, req.Form.Get("id"))
+	values := []Value{{"Client ID", client.ID}, {"Client secret", string(client.Secret)}}
+	return Result{Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new secret", Values: values}}, err
+}
+
+var finishSCIMRotation = withConfirmation(confirmPrompt{
+	Title: "Revoke the previous secret?", Text: "An identity provider that still uses it gets no new tokens.", Button: "Revoke",
+}, newButtonAction(api.Do.FinishScimClientRotation, Result{Text: "The previous secret was revoked."}, "id"))
+
+var deleteSCIMClient = withConfirmation(confirmPrompt{
+	Title: "Delete the OAuth client?", Text: "Identity providers that use it will lose access immediately.", Button: "Delete",
+}, newButtonAction(api.Do.DeleteScimClient, Result{Text: "The client and its tokens were deleted."}, "id"))
+
+// approvalCode is a code for approving an OAuth client. The user enters it on our authorization page, which the
+// identity provider opens.
+type approvalCode struct {
+	Code    string
+	Expires time.Time
+}
+
+func approveSCIMClient(req *Request) (Result, error) {
+	approval, err := runOp(req, api.Do.ApproveScimClient, api.None{}, req.Form.Get("id"))
+	return Result{File: "approval", Data: approvalCode{string(approval.Code), approval.Expires}}, err
+}
+
+func pauseSync(req *Request) (Result, error) {
+	_, err := runOpWithForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"true"}})
+	return Result{Text: "Directory sync is paused. Your identity provider will try again later."}, err
+}
+
+func resumeSync(req *Request) (Result, error) {
+	_, err := runOpWithForm(req, api.Do.UpdateOrganization, map[string][]string{"scim_paused": {"false"}})
+	return Result{Text: "Directory sync has been resumed."}, err
+}

@@ -1,0 +1,193 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/ui"
+)
+
+const (
+	// maxOfferedGroups is the number of unselected groups that the form lists. A search finds the others.
+	maxOfferedGroups = 200
+	// googleGroupsTimeout leaves time to render the form without Google's list.
+	googleGroupsTimeout = 20 * time.Second
+	// paramFromSetup makes the form return to the guided setup.
+	paramFromSetup        = "setup"
+	googleGroupsSetupPath = googleGroupsPath + "?" + paramFromSetup
+)
+
+// googleGroupsPage is apart from GoogleSyncPage, because showing it contacts Google.
+var googleGroupsPage = Page{
+	Path: googleGroupsPath, Title: "Select users and groups", Parent: googleSyncPath, File: "google-groups",
+	Requires: api.Do.UpdateGoogleSync, APICall: api.Do.ListGoogleGroups, CallsExternalHost: true, Show: showGoogleGroups,
+	Actions: map[string]Action{"search": searchGoogleGroups, "save": saveGoogleSelection},
+}
+
+// googleGroupsData is the data for the form that selects what is provisioned. A search submits the form, so that it keeps the
+// unsaved selection without JavaScript.
+type googleGroupsData struct {
+	IsConnected, HasStarted bool
+	Everybody               bool
+	Saved                   string // the IDs of the groups that were selected when the form was first shown
+	WasEverybody            string // the value of the field "everybody" at that time
+	Search                  string
+	Selected, Offered       []googleGroupRow
+	OfferedIDs              string
+	Omitted                 int    // the number of unselected groups that match the search, but are not listed
+	Failure                 string // why Google's list is missing, translated
+	BackURL                 string
+}
+
+// googleGroupRow is a group in the form.
+type googleGroupRow struct {
+	api.GoogleGroup
+	IsListed bool // false if Google's list does not have the group, or is missing
+}
+
+// readGoogleSelection returns the selection in a form. The checked groups that were offered are in the fields of a bulk action.
+func readGoogleSelection(form url.Values) api.GoogleSelection {
+	groups := slices.Concat(form["groups"], form["ids"], strings.Fields(form.Get("all")))
+	return api.GoogleSelection{Everybody: form.Get("everybody") == "true", Groups: slices.Compact(slices.Sorted(slices.Values(groups)))}
+}
+
+func googleGroupsReturnPath(req *Request) string {
+	if req.Query.Has(paramFromSetup) {
+		return setupPath + "/" + stepGooglePlan
+	}
+	return googleSyncPath
+}
+
+func showGoogleGroups(req *Request) (any, error) {
+	data := &googleGroupsData{BackURL: req.URL(googleGroupsReturnPath(req))}
+	sync, err := findGoogleSync(req)
+	if err != nil || sync == nil {
+		return data, err
+	}
+	selection := sync.GoogleSelection
+	data.IsConnected, data.HasStarted, data.Saved = true, sync.Started, strings.Join(sync.Groups, " ")
+	data.WasEverybody = cmp.Or(req.Form.Get("was_everybody"), strconv.FormatBool(sync.Everybody))
+	if req.Form.Has("everybody") {
+		selection, data.Saved, data.Search = readGoogleSelection(req.Form), req.Form.Get(ui.FieldWas), req.Form.Get("search")
+	}
+	data.Everybody = selection.Everybody
+	listed, failure, err := listGoogleGroups(req)
+	if err != nil {
+		return nil, err
+	}
+	data.Failure = failure
+	unlisted := data.addListedGroups(listed, selection.Groups)
+	return data, data.addUnlistedGroups(req, unlisted)
+}
+
+func searchGoogleGroups(req *Request) (Result, error) {
+	data, err := showGoogleGroups(req)
+	return Result{File: "google-groups", Data: data}, err
+}
+
+// listGoogleGroups returns a translated sentence instead of the groups if Google does not provide them.
+func listGoogleGroups(req *Request) (groups []api.GoogleGroup, failure string, err error) {
+	if req.AllowProbe == nil || !req.AllowProbe() {
+		return nil, req.Language.Text("Google was asked too often. Wait a moment, and try again."), nil
+	}
+	ctx, cancel := context.WithTimeout(req.Context, googleGroupsTimeout)
+	defer cancel()
+	found, err := api.Run(ctx, req.Console, api.Do.ListGoogleGroups, req.NewCall(), api.None{})
+	if refusal, ok := errors.AsType[*directory.Error](err); ok &&
+		(refusal.Kind == directory.KindConflict || refusal.Kind == directory.KindForbidden) {
+		return nil, ui.ToSentence(req.Language.Translate(refusal.Message())), nil
+	}
+	return found.Groups, "", err
+}
+
+// addListedGroups returns the selected IDs that the list does not have.
+func (d *googleGroupsData) addListedGroups(listed []api.GoogleGroup, selected []string) (unlisted map[string]string) {
+	unlisted = make(map[string]string)
+	for _, id := range selected {
+		unlisted[id] = id
+	}
+	search := directory.Fold(strings.TrimSpace(d.Search))
+	for _, group := range listed {
+		switch _, isSelected := unlisted[group.ID]; {
+		case isSelected:
+			d.Selected = append(d.Selected, googleGroupRow{group, true})
+			delete(unlisted, group.ID)
+		case !directory.ContainsWords(search, directory.Fold(group.Name), directory.Fold(group.Email)):
+		case len(d.Offered) < maxOfferedGroups:
+			d.Offered = append(d.Offered, googleGroupRow{group, true})
+		default:
+			d.Omitted++
+		}
+	}
+	d.OfferedIDs = joinSelectableIDs(d.Offered, func(row googleGroupRow) (string, bool) { return row.ID, true })
+	return unlisted
+}
+
+// addUnlistedGroups puts the groups first, so that they are easy to deselect. names maps their IDs to what is shown, which is the
+// provisioned group's name if the caller may read it.
+func (d *googleGroupsData) addUnlistedGroups(req *Request, names map[string]string) error {
+	query := api.GroupQuery{Names: true, Paging: api.Paging{PageSize: 200}}
+	for hasMore := len(names) > 0 && api.Do.ListGroups.Allows(req.Caller); hasMore; hasMore = query.PageToken != "" {
+		page, err := runOp(req, api.Do.ListGroups, query)
+		if err != nil {
+			return err
+		}
+		for _, group := range page.Groups {
+			if _, ok := names[group.ExternalID]; ok {
+				names[group.ExternalID] = group.DisplayName
+			}
+		}
+		query.PageToken = page.NextPageToken
+	}
+	var rows []googleGroupRow
+	for id, name := range names {
+		rows = append(rows, googleGroupRow{GoogleGroup: api.GoogleGroup{ID: id, Name: name}})
+	}
+	slices.SortFunc(rows, func(a, b googleGroupRow) int {
+		return cmp.Or(cmp.Compare(directory.Fold(a.Name), directory.Fold(b.Name)), cmp.Compare(a.ID, b.ID))
+	})
+	d.Selected = append(rows, d.Selected...)
+	return nil
+}
+
+var narrowSelectionPrompt = confirmPrompt{
+	Title: "Provision fewer users or groups?", Button: "Save",
+	Text: "Deselected groups are deleted here, and users who are no longer selected are deactivated. This starts at once, unless it affects so many users that it waits for an owner.",
+}
+
+// saveGoogleSelection applies only what the user has checked and unchecked, so that it keeps the changes of others.
+func saveGoogleSelection(req *Request) (Result, error) {
+	sync, err := runOp(req, api.Do.GetGoogleSync, api.None{})
+	if err != nil {
+		return Result{}, err
+	}
+	entered, saved := readGoogleSelection(req.Form), strings.Fields(req.Form.Get(ui.FieldWas))
+	if req.Form.Get("everybody") == req.Form.Get("was_everybody") {
+		entered.Everybody = sync.Everybody
+	}
+	kept := slices.DeleteFunc(slices.Clone(sync.Groups), func(id string) bool {
+		return slices.Contains(saved, id) && !slices.Contains(entered.Groups, id)
+	})
+	added := slices.DeleteFunc(entered.Groups, func(id string) bool { return slices.Contains(saved, id) || slices.Contains(kept, id) })
+	next := api.GoogleSelection{Everybody: entered.Everybody, Groups: append(append([]string{}, kept...), added...)}
+	save := func(req *Request) (Result, error) {
+		patch, err := api.NewPatch[api.GoogleSelection](next)
+		if err == nil {
+			_, err = runOp(req, api.Do.UpdateGoogleSync, patch)
+		}
+		return Result{Text: "The selection was saved.", Redirect: googleGroupsReturnPath(req)}, err
+	}
+	isEmpty := !next.Everybody && len(next.Groups) == 0 // The operation rejects this, so there is nothing to ask.
+	if sync.Started && !isEmpty && (len(kept) < len(sync.Groups) || sync.Everybody && !next.Everybody) {
+		return withConfirmation(narrowSelectionPrompt, save)(req)
+	}
+	return save(req)
+}

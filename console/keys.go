@@ -1,0 +1,171 @@
+package console
+
+import (
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+)
+
+var keyPages = []Page{
+	{
+		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListOrganizationKeys,
+		Show: showOrganizationKeys, Actions: map[string]Action{
+			"create":      createOrganizationKey,
+			"revoke":      newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
+			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),
+			"revoke-all":  newRevokeKeyAction(api.Do.RevokeOrganizationKey, true),
+			"link":        createSetupLink,
+			"revoke-link": revokeSetupLink,
+
+			"create-token":   createSCIMToken,
+			"revoke-token":   revokeSCIMToken,
+			"create-machine": createMachineClient,
+			"revoke-machine": revokeMachineClient,
+		},
+	},
+}
+
+var regionKeyPages = []Page{
+	{
+		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
+		Actions: map[string]Action{
+			"create":      createRegionKey,
+			"revoke":      newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey),
+			"revoke-only": newRevokeKeyAction(api.Do.RevokeKey, false),
+			"revoke-all":  newRevokeKeyAction(api.Do.RevokeKey, true),
+		},
+	},
+}
+
+var revokeKeyPrompt = confirmPrompt{
+	Title: "Revoke the key “%s”?", Text: "Any client that uses this key will lose access immediately.", Button: "Revoke",
+}
+
+// revokeKeyData is the data for the revoke-key template.
+type revokeKeyData struct {
+	api.KeyDescendants
+	ID, Name   string
+	RegionWide bool // true for a region-wide API key, which may have been used to create keys in any organization
+}
+
+// newRevokeKeyConfirmation returns an action that revokes an API key after confirmation. If the key was used to create other
+// keys or links, the action lists them and asks whether to revoke them too.
+func newRevokeKeyConfirmation(
+	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
+) Action {
+	return func(req *Request) (Result, error) {
+		id := req.Form.Get("id")
+		created, err := runOp(req, list, api.None{}, id)
+		switch {
+		case err != nil:
+			return Result{}, err
+		case len(created.Descendants) > 0:
+			return Result{
+				File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""},
+			}, nil
+		}
+		return withConfirmation(revokeKeyPrompt, newRevokeKeyAction(revoke, false))(req)
+	}
+}
+
+func newRevokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
+	result := Result{Text: "The key was revoked."}
+	if cascade {
+		result = Result{Text: "The key was revoked, along with all keys and links that it created."}
+	}
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, req.Form.Get("id"))
+		return result, err
+	}
+}
+
+// permissionSubject is a kind of resource for which an API key can have read or write permission.
+type permissionSubject struct{ ID, Title string }
+
+// permissionSubjects lists the kinds of resources that API key permissions apply to. Those available only to
+// region-wide API keys come last.
+var permissionSubjects = []permissionSubject{
+	{"organizations", "The organization"}, {"sign-in", "Single sign-on"}, {"domains", "Domains"},
+	{"directory-sync", "Directory sync settings"},
+	{"people", "Users"}, {"owners", "Owners"}, {"sessions", "Sessions"}, {"teams", "Teams and groups"},
+	{"logs", "Logs"}, {"keys", "API keys"},
+	{"events", "Events and webhooks"}, {"machine-clients", "Machine clients"},
+	{"applications", "Applications"}, {"apis", "APIs"}, {"backups", "Backups"}, {"nodes", "Nodes"},
+	{"region", "Region, including backups, nodes, imports and restores"},
+}
+
+const organizationSubjectCount = 12
+
+// keyList is the data for the API keys page.
+type keyList struct {
+	api.Keys
+	Subjects []permissionSubject
+	Links    *api.SetupLinks    // nil on the region's page, which has no setup links
+	Machines *machineClientList // nil if the page has no section for machine clients
+
+	// Owners often look for SCIM tokens on this page, so an organization's page manages them too.
+	Tokens      []api.ScimToken
+	SCIMEnabled bool
+}
+
+func showOrganizationKeys(req *Request) (any, error) {
+	keys, err := runOp(req, api.Do.ListOrganizationKeys, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	links, err := runOp(req, api.Do.ListSetupLinks, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	machines, err := listMachineClients(req)
+	if err != nil {
+		return nil, err
+	}
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	tokens, err := runOp(req, api.Do.ListScimTokens, api.None{})
+	return keyList{
+		Keys: keys, Subjects: permissionSubjects[:organizationSubjectCount], Links: &links, Machines: machines,
+		Tokens: tokens.Tokens, SCIMEnabled: organization.SCIM == directory.SCIMActive.String(),
+	}, err
+}
+
+func showRegionKeys(req *Request) (any, error) {
+	keys, err := runOp(req, api.Do.ListKeys, api.None{})
+	return keyList{Keys: keys, Subjects: permissionSubjects}, err
+}
+
+// keySecretData is the data for the page that shows a new API key or setup link. The secret is shown only once.
+type keySecretData struct {
+	Name, Secret string
+	IsSetupLink  bool // true if Secret is a setup link rather than an API key
+	IsWebhook    bool // true if Secret is a webhook's signing secret
+}
+
+func showKeySecret(created api.CreatedKey, err error) (Result, error) {
+	return Result{Data: keySecretData{Name: created.Name, Secret: string(created.Secret)}, File: "key", Created: true}, err
+}
+
+func createOrganizationKey(req *Request) (Result, error) {
+	return showKeySecret(runOpWithForm(req, api.Do.CreateOrganizationKey, req.Form))
+}
+
+func createRegionKey(req *Request) (Result, error) {
+	return showKeySecret(runOpWithForm(req, api.Do.CreateKey, req.Form))
+}
+
+func createSetupLink(req *Request) (Result, error) {
+	if !slices.ContainsFunc(req.Form["steps"], func(step string) bool { return step != "" }) {
+		return Result{}, directory.Errorf(directory.KindInvalid, "steps", "choose at least one step")
+	}
+	link, err := runOpWithForm(req, api.Do.CreateSetupLink, req.Form)
+	data := keySecretData{Name: link.Name, Secret: string(link.URL), IsSetupLink: true}
+	return Result{Data: data, File: "key", Created: true}, err
+}
+
+var revokeSetupLink = withConfirmation(confirmPrompt{
+	Title: "Revoke the setup link?", Text: "Whoever has the link loses access immediately.", Button: "Revoke",
+}, newButtonAction(api.Do.RevokeSetupLink, Result{Text: "The link was revoked."}, "id"))

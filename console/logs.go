@@ -1,0 +1,270 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+var logPages = []Page{
+	{
+		Path:     "/sync-log",
+		Title:    "Sync log",
+		Section:  sectionLogs,
+		File:     "sync-log",
+		Requires: api.Do.ListSyncLog,
+		Show:     showSyncLog,
+		Download: newLogDownloader(api.Do.SaveSyncLog),
+	},
+	{
+		Path: "/sync-log/:id", Title: "SCIM request", Parent: "/sync-log", File: "sync-row", Requires: api.Do.GetSyncRow,
+		Show: showSyncRow, Actions: map[string]Action{
+			"replay": replaySyncRow,
+		},
+	},
+	{
+		Path:     "/sign-ins",
+		Title:    "Sign-ins",
+		Section:  sectionLogs,
+		File:     "sign-ins",
+		Requires: api.Do.ListSignIns,
+		Show:     showSignIns,
+		Download: newLogDownloader(api.Do.SaveSignIns),
+	},
+	{
+		Path:     "/audit",
+		Title:    "Audit log",
+		Section:  sectionLogs,
+		File:     "audit",
+		Requires: api.Do.ListAudit,
+		Show:     showAuditLog,
+		Download: newLogDownloader(api.Do.SaveAudit),
+	},
+}
+
+var regionLogPages = []Page{
+	{
+		Path:     "/audit",
+		Title:    "Audit log",
+		Section:  sectionLogs,
+		File:     "audit",
+		Requires: api.Do.ListRegionAudit,
+		Show:     showAuditLog,
+		Download: newLogDownloader(api.Do.SaveRegionAudit),
+	},
+}
+
+// newLogDownloader returns a function that downloads all log entries that match the page's filters.
+func newLogDownloader[In any](o api.Operation[In, api.Download]) func(*Request) (api.Download, error) {
+	return func(req *Request) (api.Download, error) { return runOpWithForm(req, o, req.Query) }
+}
+
+// logPage is the data for one page of a log.
+type logPage[T any] struct {
+	Rows         []T
+	Next         string
+	IsFirstPage  bool // true on the first page, which refreshes automatically
+	Filters      map[string]string
+	Since, Until periodField
+	Counts       api.SyncCounts // set only for the sync log
+	Oldest       *time.Time     // time of the oldest entry; nil if the log is empty or the time is unknown
+	DownloadURL  string         // URL for downloading all matching entries as CSV
+}
+
+// HasFilters reports whether any query parameter is set, in which case some entries may be filtered out.
+func (l logPage[T]) HasFilters() bool {
+	for _, value := range l.Filters {
+		if value != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func newLogPage[T any](req *Request, path string, rows []T, next api.NextPage) logPage[T] {
+	params, filters := map[string]string{}, url.Values{}
+	for name := range req.Query {
+		if params[name] = req.Query.Get(name); params[name] != "" && name != "page_token" {
+			filters.Set(name, params[name])
+		}
+	}
+	return logPage[T]{
+		Rows:        rows,
+		Next:        req.nextPageURL(path, next),
+		IsFirstPage: !req.Query.Has("page_token"),
+		Filters:     params,
+		Since:       newPeriodField("since", params["since"]),
+		Until:       newPeriodField("until", params["until"]),
+		DownloadURL: strings.TrimSuffix(req.URL(path)+".csv?"+filters.Encode(), "?"),
+	}
+}
+
+// syncLogRow is a sync log entry, prepared for display.
+type syncLogRow struct {
+	api.SyncRow
+	Sentence sentence
+	URL      string // URL of the entry's page
+}
+
+// newSyncLogRow prepares an entry for a list. The whole sentence links to the entry, so it contains no other links.
+func (req *Request) newSyncLogRow(row api.SyncRow) syncLogRow {
+	actor := req.newNamedActorView(row.Actor, row.ActorName)
+	actor.URL = ""
+	if row.Transition != "" && slices.Equal(row.Changes, []string{"active"}) { // the sentence says so
+		row.Changes = nil
+	}
+	return syncLogRow{row, req.describeSyncRow(&row, actor, ""), req.URL("/sync-log/" + row.ID)}
+}
+
+func showSyncLog(req *Request) (any, error) {
+	log, err := runOpWithForm(req, api.Do.ListSyncLog, req.Query)
+	page := newLogPage(req, "/sync-log", collections.Map(log.Rows, req.newSyncLogRow), log.NextPage)
+	page.Counts = log.Counts
+	return page, err
+}
+
+// syncRowData is the data for the page of a single sync log entry.
+type syncRowData struct {
+	syncLogRow
+	Document       string             // indented JSON
+	Curl           string             // curl command that repeats the request; empty if the request body is unknown
+	DryRun         *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
+	DryRunResponse string             // response body of the dry run, as indented JSON
+}
+
+// CanReplay reports whether the entry still has enough of a SCIM request for api.Do.ReplaySyncRow.
+func (d syncRowData) CanReplay() bool {
+	if d.Status == http.StatusPreconditionFailed { // If-Match is not logged
+		return false
+	}
+	switch ops := d.Operations; d.Method {
+	case http.MethodGet:
+		return ops != "" || d.ResourceID != ""
+	case http.MethodPost, http.MethodPut:
+		return d.Document != ""
+	case http.MethodPatch:
+		isComplete := strings.HasPrefix(ops, "[") && strings.HasSuffix(ops, "]") && !strings.Contains(ops, "…")
+		return isComplete || d.Outcome == "failed" && d.Document != ""
+	}
+	return d.Method == http.MethodDelete
+}
+
+func showSyncRow(req *Request) (any, error) {
+	row, err := runOp(req, api.Do.GetSyncRow, api.None{}, req.ID)
+	if err != nil {
+		return nil, err
+	}
+	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
+	actor := req.newNamedActorView(row.Actor, row.ActorName)
+	return syncRowData{
+		syncLogRow: syncLogRow{SyncRow: row, Sentence: req.describeSyncRow(&row, actor, req.syncResourceURL(&row))},
+		Document:   indentJSON(row.Document),
+		Curl:       buildCurlCommand(row, organization.SCIMBase),
+	}, err
+}
+
+// syncResourceURL returns the URL of the page for the user or group that a request affected. It returns "" if that
+// resource no longer exists.
+func (req *Request) syncResourceURL(row *api.SyncRow) string {
+	if row.Resource != "Group" {
+		return req.lookupActor("user:"+row.ResourceID, make(map[string]actorView)).URL
+	}
+	if _, err := runOp(req, api.Do.GetGroup, api.None{}, row.ResourceID); err != nil {
+		return ""
+	}
+	return req.URL("/groups/" + url.PathEscape(row.ResourceID))
+}
+
+func replaySyncRow(req *Request) (Result, error) {
+	dryRun, err := runOp(req, api.Do.ReplaySyncRow, api.None{}, req.ID)
+	if err != nil {
+		return Result{}, err
+	}
+	data, err := showSyncRow(req)
+	if err != nil {
+		return Result{}, err
+	}
+	row := data.(syncRowData)
+	row.DryRun, row.DryRunResponse = &dryRun, indentJSON(dryRun.Body)
+	return Result{File: "sync-row", Data: row}, nil
+}
+
+func indentJSON(document json.RawMessage) string {
+	var text bytes.Buffer
+	if json.Indent(&text, document, "", "  ") != nil {
+		return ""
+	}
+	return text.String()
+}
+
+// buildCurlCommand returns a curl command that repeats a logged request. It returns "" if the log entry lacks the necessary
+// data. For example, the entry for a successful PATCH does not include the request body, only the updated resource.
+func buildCurlCommand(row api.SyncRow, base string) string {
+	hasBody := row.Method == http.MethodPost || row.Method == http.MethodPut ||
+		row.Method == http.MethodPatch && row.Outcome == "failed"
+	if base == "" || row.Resource == "" || hasBody && row.Document == nil || !hasBody && row.Method != http.MethodDelete {
+		return ""
+	}
+	shellQuote := func(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+	address := base + "/" + row.Resource + "s"
+	if row.ResourceID != "" && row.Method != http.MethodPost {
+		address += "/" + row.ResourceID
+	}
+	command := "curl -X " + row.Method + " " + shellQuote(address) + ` -H "Authorization: Bearer $TOKEN"`
+	if hasBody {
+		command += " -H 'Content-Type: application/scim+json' -d " + shellQuote(string(row.Document))
+	}
+	return command
+}
+
+// signInRow is a sign-in log entry, prepared for display.
+type signInRow struct {
+	api.SignInRow
+	Sentence      sentence
+	ReasonText    string         // English explanation of a refusal
+	MissingDomain *missingDomain // if set, it explains the refusal better than ReasonText
+}
+
+// EvidenceText says in English why the sign-in linked the account, or returns "" if it did not.
+func (r signInRow) EvidenceText() string { return evidenceTexts[r.Evidence] }
+
+// signInSentences holds the sentence for a successful sign-in with each method.
+var signInSentences = map[string]string{
+	"provider":    "{subject} signed in through the identity provider",
+	"local":       "{subject} signed in with a passkey or code",
+	"break_glass": "{subject} signed in with a break-glass account",
+}
+
+func (req *Request) newSignInRow(row api.SignInRow) signInRow {
+	subject := sentencePart{Name: row.Email}
+	if row.UserName != "" && row.Method != "break_glass" { // a break-glass sign-in is recorded for the root user
+		subject = sentencePart{Name: req.Language.FormatUserName(cmp.Or(row.DisplayName, row.UserName)), URL: req.URL("/people/" + row.User)}
+	} else if row.Email == "" {
+		subject = sentencePart{Text: req.Language.Text("An unknown user")}
+	}
+	if row.Outcome == "refused" {
+		return signInRow{
+			SignInRow: row, Sentence: req.buildSentence("{subject} could not sign in", sentencePart{}, subject),
+			ReasonText: explainRefusal(row.Exact),
+		}
+	}
+	return signInRow{SignInRow: row, Sentence: req.buildSentence(signInSentences[row.Method], sentencePart{}, subject)}
+}
+
+func showSignIns(req *Request) (any, error) {
+	log, err := runOpWithForm(req, api.Do.ListSignIns, req.Query)
+	if err != nil {
+		return nil, err
+	}
+	page := newLogPage(req, "/sign-ins", collections.Map(log.Rows, req.newSignInRow), log.NextPage)
+	page.Oldest = log.Oldest
+	return page, addMissingDomains(req, page.Rows)
+}

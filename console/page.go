@@ -1,0 +1,273 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+
+	"domicile/admin"
+	"domicile/admin/connection"
+	"domicile/fsm/directory"
+	"domicile/httpapi/openapi"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+	"domicile/internal/ui"
+)
+
+// Page is one page of the console.
+type Page struct {
+	Path     string    // relative to the root URL of the organization or region
+	Title    string    // English title, which is also the translation key
+	File     string    // template name; see ui.Console
+	Section  *section  // the menu entry that lists this page; nil for a detail page
+	Parent   string    // for a detail page, the path of the page that leads to it
+	Requires Operation // only callers who may run this operation can see the page
+	APICall  Operation // the API operation that returns the same data, if it differs from Requires
+	Show     func(*Request) (any, error)
+	Actions  map[string]Action // button actions, keyed by the value of the form field "do"
+
+	Download func(*Request) (api.Download, error) // serves the page's list as CSV at Path + ".csv"; nil if there is no download
+
+	// IsRelevant reports whether the menu and the search list the page for this organization. If it is nil, they always do.
+	// The first page of a section must not have it.
+	IsRelevant func(*Request) bool
+
+	// CallsExternalHost is true if any action contacts an identity provider or DNS. Such actions are rate limited per
+	// organization.
+	CallsExternalHost bool
+}
+
+// Operation is the part of an API operation that pages need: its permission check and its endpoint.
+type Operation interface {
+	Allows(api.Caller) bool
+	Endpoint(organization, id string) string
+}
+
+// Action handles a form submission. It returns a *directory.Error if the user has to correct the input.
+type Action func(*Request) (Result, error)
+
+// Result is the outcome of an Action.
+type Result struct {
+	Text         string        // English success message, which is also the translation key
+	Args         []any         // format arguments for Text
+	Redirect     string        // path of the next page, in the same format as Page.Path; empty to stay on the same page
+	LeaveConsole bool          // redirect to the caller's own home page instead, without Text
+	Warnings     []api.Warning // shown with Text; see Request.Warn
+	UndoPath     string        // path of the page that undoes the action, if any
+	ConflictPath string        // if the form conflicts with an existing resource, the path of that resource's page
+	Data         any           // if set, the data to render with the File template instead of redirecting
+	File         string        // name of the template that renders Data
+	Dismiss      string        // key to add to Request.Dismissed
+	// Created is true if the action created the resource in Data. In that case, resubmitting the form must not create a
+	// duplicate.
+	Created    bool
+	JSONFile   *api.Download    // if set, a file to send instead of a page
+	TestSignIn *TestSignInSetup // if set, a test sign-in to start at the identity provider
+	// GoogleConsent, if set, starts a consent at Google. It is the path of the page that follows the consent.
+	GoogleConsent string
+}
+
+// TestSignInSetup holds what a test sign-in needs: a temporary ledger in which the connection under test is active.
+type TestSignInSetup struct {
+	Ledger     *connection.Sandbox
+	TargetID   string // ID of the connection request or connection under test
+	Connection string
+}
+
+// Request is a request for a console page.
+type Request struct {
+	context.Context
+	Console      *admin.Service
+	Caller       api.Caller
+	Organization Organization // the page's organization; zero for the region's pages
+	ID           string       // resource ID from the page's path
+	Language     *ui.Language // the user's language
+	Query        url.Values
+	Form         url.Values // empty unless a form was submitted
+	Untouched    []string   // form fields that the user did not edit
+	Dismissed    []string   // keys of the items that the user has dismissed on the overview
+
+	// AllowProbe reports whether the page may check one more client at its identity provider, and counts that check. If it
+	// is nil, the page makes no such checks.
+	AllowProbe func() bool
+	// Warn sets the warnings that are shown with the result of a form. It is nil unless a form was submitted.
+	Warn func([]api.Warning)
+}
+
+// Organization is the organization that a page belongs to.
+type Organization struct {
+	ID        string
+	Slug      string
+	Name      string
+	Suspended bool
+	SCIMOff   bool // provisioned users can be changed manually
+}
+
+// URL returns the URL of the page at path, in the same organization or region as the request.
+func (req *Request) URL(path string) string { return RootURL(req.Organization.Slug) + path }
+
+// RootURL returns the root URL of an organization's pages, or of the region's pages if slug is empty.
+func RootURL(slug string) string {
+	if slug == "" {
+		return "/region"
+	}
+	return "/console/" + url.PathEscape(slug)
+}
+
+// APIEndpoint returns the method and URL of the API request that returns the same data as the page, or "" if no
+// single request does.
+func (req *Request) APIEndpoint(page *Page, regionURL string) string {
+	op := page.Requires
+	if page.APICall != nil {
+		op = page.APICall
+	}
+	method, path, ok := strings.Cut(op.Endpoint(req.Organization.ID, req.ID), " ")
+	if !ok {
+		return ""
+	}
+	return method + " " + regionURL + path
+}
+
+// NewCall returns an api.Call with the request's caller and organization. It takes up to two IDs: a resource ID,
+// optionally followed by the ID of a nested resource.
+func (req *Request) NewCall(ids ...string) api.Call {
+	call := api.Call{Caller: req.Caller, Organization: req.Organization.ID}
+	for i, id := range []*string{&call.ID, &call.ChildID} {
+		if i < len(ids) {
+			*id = ids[i]
+		}
+	}
+	return call
+}
+
+// runOp runs an operation in the page's organization. The optional IDs identify the resource to operate on.
+func runOp[In, Out any](req *Request, o api.Operation[In, Out], in In, ids ...string) (Out, error) {
+	out, err := api.Run(req, req.Console, o, req.NewCall(ids...), in)
+	if req.Warn != nil {
+		req.warnAboutSAMLMetadata(out)
+	}
+	return out, err
+}
+
+// runOpWithForm is like runOp, but decodes the input from form or query values, which must use the API's field names. If the
+// values are req.Form and the operation takes a patch, only the fields that the user edited are sent.
+func runOpWithForm[In, Out any](req *Request, o api.Operation[In, Out], values url.Values, ids ...string) (out Out, err error) {
+	_, isPatch := any(*new(In)).(interface{ ZeroValue() any })
+	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
+		values = req.filterEditedFields(values)
+	}
+	in, err := openapi.ReadForm[In](values)
+	if err != nil {
+		return out, err
+	}
+	return runOp(req, o, in, ids...)
+}
+
+// newButtonAction returns an action that runs an operation with no input. On success, the action returns the given result.
+// The operation receives the page's resource ID, if any, followed by the IDs in the named form fields.
+func newButtonAction[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Action {
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, o, api.None{}, req.collectResourceIDs(fields)...)
+		return result, err
+	}
+}
+
+// newFormAction is like newButtonAction, but passes the form as the operation's input.
+func newFormAction[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Action {
+	return func(req *Request) (Result, error) {
+		_, err := runOpWithForm(req, o, req.Form, req.collectResourceIDs(fields)...)
+		return result, err
+	}
+}
+
+func (req *Request) collectResourceIDs(fields []string) []string {
+	ids := collections.Map(fields, req.Form.Get)
+	if req.ID != "" {
+		return slices.Insert(ids, 0, req.ID)
+	}
+	return ids
+}
+
+// filterEditedFields returns a copy of the form values without the fields in req.Untouched.
+func (req *Request) filterEditedFields(values url.Values) url.Values {
+	edited := maps.Clone(values)
+	for _, field := range req.Untouched {
+		delete(edited, field)
+	}
+	return edited
+}
+
+// nextPageURL returns the URL of a list's next page, or "" if this is the last page. The URL keeps the current query.
+func (req *Request) nextPageURL(path string, page api.NextPage) string {
+	if page.NextPageToken == "" {
+		return ""
+	}
+	query := url.Values{}
+	for name, values := range req.Query {
+		query[name] = values
+	}
+	query.Set("page_token", page.NextPageToken)
+	return req.URL(path) + "?" + query.Encode()
+}
+
+// actorView is an actor as shown on a page. A user has a name and a link. Other actors have only a kind.
+type actorView struct{ Name, URL, Kind string }
+
+// lookupActor returns the actorView for an actor. It caches the result, so that each name is looked up only once.
+func (req *Request) lookupActor(actor string, cache map[string]actorView) actorView {
+	view, ok := cache[actor]
+	if ok {
+		return view
+	}
+	view = newActorView(actor)
+	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {
+		if user, err := runOp(req, api.Do.GetUser, api.None{}, id); err == nil {
+			view = actorView{Name: req.Language.FormatUserName(cmp.Or(user.DisplayName, user.UserName)), URL: req.URL("/people/" + id)}
+		}
+	}
+	cache[actor] = view
+	return view
+}
+
+// newActorView returns an actorView without looking up the actor's name. A user is shown by ID, which works even for
+// deleted users.
+func newActorView(actor string) actorView {
+	kind, id, _ := strings.Cut(actor, ":")
+	switch {
+	case actor == directory.GoogleActor:
+		return actorView{Kind: "provider", Name: googleName}
+	case directory.IsProviderActor(actor):
+		return actorView{Kind: "provider"}
+	case kind == "user":
+		return actorView{Kind: kind, Name: id}
+	}
+	return actorView{Kind: kind}
+}
+
+// NewForbiddenPathMatcher returns a function that reports whether the caller is forbidden to open the page at a path.
+// The result is nil if the caller may open every page.
+func NewForbiddenPathMatcher(all []Page, caller api.Caller, slug string) func(path string) bool {
+	if !slices.ContainsFunc(all, func(page Page) bool { return !page.Requires.Allows(caller) }) {
+		return nil
+	}
+	return func(path string) bool {
+		relative, ok := strings.CutPrefix(path, RootURL(slug))
+		return ok &&
+			slices.ContainsFunc(all, func(page Page) bool {
+				return page.matchesPath(relative) && !page.Requires.Allows(caller)
+			})
+	}
+}
+
+func (p *Page) isRelevant(req *Request) bool { return p.IsRelevant == nil || p.IsRelevant(req) }
+
+// matchesPath reports whether a path matches p.Path. The placeholder :id matches any single segment.
+func (p *Page) matchesPath(path string) bool {
+	prefix, _, hasID := strings.Cut(p.Path, ":id")
+	id, hasPrefix := strings.CutPrefix(path, prefix)
+	return path == p.Path || hasID && hasPrefix && id != "" && !strings.Contains(id, "/")
+}

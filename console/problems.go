@@ -1,0 +1,392 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/ui"
+)
+
+const (
+	lossAlertPeriod = 7 * 24 * time.Hour  // how long a large loss of access needs attention
+	moveTaskPeriod  = 30 * 24 * time.Hour // how long the tasks after a move need attention
+	refusalPeriod   = 24 * time.Hour      // how long a refused sign-in needs attention
+	maxSyncItems    = 3                   // number of failed SCIM requests that get an item of their own
+)
+
+// organizationFacts is what both the status cards and the problems of the overview are derived from, so that it is read once.
+// Whatever the caller may not read has its zero value.
+type organizationFacts struct {
+	health       api.Health
+	organization *api.Organization
+	connections  []connectionDetails
+	gaps         planGaps
+}
+
+func loadOrganizationFacts(req *Request) (facts organizationFacts, err error) {
+	if facts.health, err = runOp(req, api.Do.GetHealth, api.None{}); err != nil {
+		return facts, err
+	}
+	if api.Do.GetOrganization.Allows(req.Caller) {
+		found, err := runOp(req, api.Do.GetOrganization, api.None{})
+		if err != nil {
+			return facts, err
+		}
+		facts.organization = &found
+	}
+	if api.Do.ListConnections.Allows(req.Caller) {
+		if facts.connections, err = loadConnections(req); err != nil {
+			return facts, err
+		}
+	}
+	checkClients(req, facts.connections, func(c *connectionDetails) bool { return c.Rotating })
+	facts.gaps, err = loadPlanGaps(req)
+	return facts, err
+}
+
+// findOrganizationProblems returns what needs the attention of an organization's owners. It skips the checks whose
+// operations the caller may not run, and reports whether it has made all checks.
+func findOrganizationProblems(req *Request, facts *organizationFacts) (items []attentionItem, isComplete bool, err error) {
+	health, organization, connections := facts.health, facts.organization, facts.connections
+	isComplete = organization != nil
+	l := &attentionList{req: req}
+	if !api.Do.ListConnections.Allows(req.Caller) && len(health.FailingConnections) > 0 {
+		l.add(warning, "Recent sign-ins have failed.").link("View the log", req.URL("/sign-ins?outcome=refused"))
+	}
+	l.checkPlan(facts.gaps, organization, connections)
+	for i := range connections {
+		l.checkConnection(&connections[i], health.FailingConnections)
+		l.checkCertificates(&connections[i])
+		l.checkGroupClaim(&connections[i])
+	}
+	l.checkSyncStop(&health)
+	l.checkSync(organization, &health)
+	if organization != nil && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
+		err = l.checkLockout(organization)
+	}
+	for _, check := range []struct {
+		requires Operation
+		run      func() error
+	}{
+		{api.Do.ListDomains, l.checkDomains}, {api.Do.ListScimTokens, l.checkSCIMTokens},
+		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
+		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
+		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
+	} {
+		if check.requires.Allows(req.Caller) {
+			err = cmp.Or(err, check.run())
+		} else {
+			isComplete = false
+		}
+	}
+	return l.sorted(), isComplete, err
+}
+
+// checkPlan adds the features that are enabled, but do not work because the plan does not include them.
+func (l *attentionList) checkPlan(gaps planGaps, organization *api.Organization, connections []connectionDetails) {
+	advice := l.req.Language.Text("Ask the service operator to change the plan.")
+	if gaps.SignIn && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
+		l.add(urgent, "Your plan does not include single sign-on, so no one can sign in through your identity provider.").
+			link("Review the connection", l.req.URL("/sign-in")).Detail = advice
+	}
+	if gaps.SCIM && organization.SCIM == "active" {
+		item := l.add(urgent, "Your plan does not include directory sync, so users are not added or removed.")
+		item.link("Open directory sync", l.req.URL("/directory-sync")).Detail = advice
+		item.DismissKey = l.req.dismissKey("plan " + organization.Modified.String()) // an owner cannot turn directory sync off
+	}
+}
+
+func (l *attentionList) checkConnection(c *connectionDetails, failing []api.FailingConnection) {
+	pageURL := l.req.URL("/sign-in")
+	i := slices.IndexFunc(failing, func(f api.FailingConnection) bool { return f.ID == c.ID })
+	switch {
+	case c.AlgorithmOffered != "":
+		l.add(urgent, "Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.").
+			link("Review the connection", pageURL)
+	case i >= 0 && !c.ClientRefused && l.mayBeOneVisitor(c):
+		item := l.add(warning, "Several sign-ins through %s failed, all from one IP address. Test the connection.", c.Name)
+		item.link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
+		item.DismissKey = l.req.dismissKey("refusals " + c.ID + " " + failing[i].At.String())
+	case i >= 0:
+		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
+			Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
+	case c.Enabled && c.ClientRefused:
+		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
+			Detail = l.req.Language.Text(explainRefusal("client_secret_refused"))
+	case c.Unused():
+		l.add(reminder, "No one has signed in through %s yet. Test the connection.", c.Name).
+			link("Review the connection", pageURL).DismissKey = l.req.dismissKey("unused " + c.ID)
+	}
+	switch {
+	case !c.Enabled || !c.SecretExpiresSoon():
+	case time.Now().After(*c.SecretExpires):
+		l.add(urgent, "The client secret of %s has expired.", c.Name).link("Replace the secret", pageURL)
+	default:
+		l.add(warning, "Your identity provider’s client secret expires soon. Replace it before it expires, or no one will be able to sign in.").
+			link("Replace the secret", pageURL)
+	}
+	if c.Refused {
+		l.add(warning, "%s rejected the new client secret. Enter the correct secret before the old one expires.", c.Name).
+			link("Replace the secret", pageURL)
+	}
+}
+
+// provenRefusalPrefixes matches the reason codes that do not rest on what a browser sent.
+var provenRefusalPrefixes = []string{"client_secret_", "token_", "userinfo", "no_signing_key", "plan"}
+
+// mayBeOneVisitor reports whether one visitor could have caused all unresolved refusals of a connection. Anyone can send an
+// invalid response. Such refusals cannot be ignored either, because a whole office may share one IP address.
+func (l *attentionList) mayBeOneVisitor(c *connectionDetails) bool {
+	log, err := runOp(l.req, api.Do.ListSignIns, api.SignInQuery{Outcome: "refused", Paging: api.Paging{PageSize: 200}})
+	if err != nil {
+		return false
+	}
+	var address string
+	for _, row := range log.Rows {
+		if row.Connection != c.ID || log.Rows[0].At.Sub(row.At) > refusalPeriod || c.LastSignIn() != nil && row.At.Before(*c.LastSignIn()) {
+			continue
+		}
+		address = cmp.Or(address, row.Address)
+		isProven := func(prefix string) bool { return strings.HasPrefix(cmp.Or(row.Exact, row.Reason), prefix) }
+		if row.Address != address || slices.ContainsFunc(provenRefusalPrefixes, isProven) {
+			return false
+		}
+	}
+	return address != ""
+}
+
+// checkCertificates adds a warning before the last certificate of a SAML identity provider expires. By default, an expired
+// certificate is still accepted, so sign-in fails only once the identity provider uses one that we do not know.
+func (l *attentionList) checkCertificates(c *connectionDetails) {
+	if !c.Enabled || !c.CertificatesExpireSoon() {
+		return
+	}
+	text := "The last certificate of %s expires on %s."
+	if c.CertificatesHaveExpired() {
+		text = "The last certificate of %s expired on %s."
+	}
+	severity := warning
+	if c.RefusesAllCertificates() {
+		severity = urgent
+	}
+	l.add(severity, text, c.Name, l.formatDate(*c.CertificatesExpire())).
+		link("Update the certificates", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.CertificateAdvice())
+}
+
+// checkGroupClaim adds a recent sign-in whose groups could not be applied. The item can be dismissed, because the connection
+// reports the problem for 30 days even if it has been fixed.
+func (l *attentionList) checkGroupClaim(c *connectionDetails) {
+	if !c.Enabled || c.GroupProblem == nil {
+		return
+	}
+	item := l.add(warning, "The groups of a sign-in through %s could not be applied on %s.", c.Name,
+		l.formatDate(c.GroupProblem.At))
+	item.link("Review the connection", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.GroupAdvice())
+	item.DismissKey = l.req.dismissKey("groups " + c.ID + " " + c.GroupProblem.At.String())
+}
+
+// checkSync adds the failed SCIM requests. One failed request is only a warning, unless it left a user with access.
+// The organization is nil if the caller may not read it.
+func (l *attentionList) checkSync(organization *api.Organization, health *api.Health) {
+	req, logURL := l.req, l.req.URL("/sync-log?outcome=failed")
+	if organization != nil && organization.SCIMPaused {
+		l.add(warning, "Directory sync is paused. Users will not be added or removed until you resume it.").
+			link("Open directory sync", req.URL("/directory-sync"))
+	}
+	if health.SyncFailing {
+		item := l.add(urgent, "Directory sync is failing: the latest requests were all rejected.").link("View the log", logURL)
+		if len(health.SyncFailures) > 0 {
+			item.Detail = explainSyncFailure(req, &health.SyncFailures[0])
+		}
+	}
+	var leavers, others []api.SyncRow
+	for _, row := range health.SyncFailures {
+		switch {
+		case slices.Contains(req.Dismissed, syncDismissKey(req, &row)):
+		case strings.HasPrefix(row.Detail, directory.NotDeactivated):
+			leavers = append(leavers, row)
+		case !health.SyncFailing:
+			others = append(others, row)
+		}
+	}
+	for i, row := range slices.Concat(leavers, others) {
+		var item *attentionItem
+		switch {
+		case i == maxSyncItems:
+			l.add(warning, "%d more sync requests failed.", len(leavers)+len(others)-i).link("View the log", logURL)
+			return
+		case i < len(leavers):
+			item = l.add(urgent, "%s still has access: the request to deactivate this user failed.", row.Name)
+		case row.Name != "":
+			item = l.add(warning, "%s could not be synced.", row.Name)
+		default:
+			item = l.add(warning, "A sync request failed.")
+		}
+		item.link("View the request", req.URL("/sync-log/"+row.ID))
+		item.Detail, item.DismissKey = explainSyncFailure(req, &row), syncDismissKey(req, &row)
+	}
+}
+
+// syncDismissKey is the same for all retries of a request, so that a retry does not bring back a dismissed item.
+func syncDismissKey(req *Request, row *api.SyncRow) string {
+	return req.dismissKey("sync " + row.ResourceID + "\n" + row.Name + "\n" + row.Detail)
+}
+
+func explainSyncFailure(req *Request, row *api.SyncRow) string {
+	detail := strings.TrimPrefix(row.Detail, directory.NotDeactivated)
+	return ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "", detail).Message()))
+}
+
+// checkLockout adds a warning if an outage of the identity provider would lock out everyone who can repair single sign-on.
+func (l *attentionList) checkLockout(organization *api.Organization) error {
+	addresses := slices.Clone(organization.BreakGlass)
+	if organization.Root != nil {
+		addresses = append(addresses, organization.Root.Email)
+	}
+	known, err := loadBreakGlassAddresses(l.req, addresses)
+	if err != nil || slices.ContainsFunc(known, canSignIn) {
+		return err
+	}
+	owners, err := runOp(l.req, api.Do.ListUsers, api.UserQuery{Role: "owner", Paging: api.Paging{PageSize: 200}})
+	if err != nil || !organization.SignIn.RequireSSO &&
+		slices.ContainsFunc(owners.Users, func(u api.User) bool { return u.Active && u.Source == "invited" }) {
+		return err
+	}
+	text := "If your identity provider fails, no owner will be able to sign in."
+	if len(organization.BreakGlass) > 0 {
+		text = "The break-glass account is not set up yet. If your identity provider fails, no one will be able to sign in."
+	}
+	l.add(warning, text).link("Set up a break-glass account", breakGlassURL(l.req, organization.BreakGlass))
+	return nil
+}
+
+// canSignIn reports whether an account has credentials. If that is unknown, it assumes so to avoid a false alarm.
+func canSignIn(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown }
+
+// breakGlassURL returns the page on which to add a break-glass account, or to send an existing one its enrollment link.
+func breakGlassURL(req *Request, addresses []string) string {
+	if len(addresses) > 0 {
+		return req.URL("/sign-in")
+	}
+	return req.URL("/settings") + "#break_glass"
+}
+
+// checkDomains adds the domains whose DNS record has disappeared.
+func (l *attentionList) checkDomains() error {
+	domains, err := loadVisibleDomains(l.req)
+	for _, d := range domains {
+		switch {
+		case d.State == "lost" && !d.Belongs:
+			l.add(urgent, "The domain %s is no longer verified. Its new users cannot use single sign-on.", d.Name).
+				link("Review the domain", l.req.URL("/domains"))
+		case d.State == "verified" && d.MissingSince != nil:
+			l.add(warning, "The DNS record of %s is missing.", d.Name).link("Review the domain", l.req.URL("/domains")).
+				Detail = l.req.Language.Text("Restore it, or you will lose the domain after a week.")
+		}
+	}
+	return err
+}
+
+// checkSCIMTokens adds the used tokens that expire soon.
+func (l *attentionList) checkSCIMTokens() error {
+	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
+	for _, token := range tokens.Tokens {
+		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
+			l.add(warning, "The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
+				link("Open directory sync", l.req.URL("/directory-sync")).DismissKey = l.req.dismissKey("token " + token.ID)
+		}
+	}
+	return err
+}
+
+// checkSCIMSecrets adds the OAuth clients whose secret expires soon or has expired, unless checkSyncStop has named them. The
+// organization is nil if the caller may not read it.
+func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health *api.Health) error {
+	if organization != nil && organization.SCIM != "active" {
+		return nil
+	}
+	clients, err := runOp(l.req, api.Do.ListScimClients, api.None{})
+	for _, client := range clients.Clients {
+		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
+		switch advice, pageURL := adviseOnSecrets(client), l.req.URL("/directory-sync"); {
+		case advice == nil || slices.ContainsFunc(health.RejectedCredentials, isRejected):
+		case advice.IsUrgent:
+			l.add(urgent, advice.Text, client.Name).link(advice.Action, pageURL).
+				Detail = l.req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
+		default:
+			l.add(warning, advice.Text, client.Name).link(advice.Action, pageURL)
+		}
+	}
+	return err
+}
+
+// checkLosses adds the recent losses of access that exceeded the alert thresholds and have not been restored.
+func (l *attentionList) checkLosses() error {
+	losses, err := runOp(l.req, api.Do.ListLosses, api.Paging{PageSize: 50})
+	for _, loss := range losses.Losses {
+		if loss.OverThreshold && loss.Restored == 0 && time.Since(loss.Last) < lossAlertPeriod {
+			item := l.add(warning, "%d users lost access on %s. If this was a mistake, you can restore it.", loss.People,
+				l.formatDate(loss.Started))
+			item.link("Review the change", l.req.URL("/restore/"+loss.ID)).DismissKey = l.req.dismissKey("loss " + loss.ID)
+		}
+	}
+	return err
+}
+
+func (l *attentionList) checkWebhooks() error {
+	webhooks, err := runOp(l.req, api.Do.ListWebhooks, api.None{})
+	for _, webhook := range webhooks.Webhooks {
+		if webhook.FailingSince != nil && (!webhook.Paused || webhook.GoneSince != nil) {
+			l.add(warning, "A webhook is failing.").link("View the webhook", l.req.URL("/webhooks/"+webhook.ID)).
+				Detail = webhook.Name
+		}
+	}
+	return err
+}
+
+// checkMove adds a move that waits for consent, and the owners' tasks before and after a move. The region cannot tell
+// whether a task is done, so the owner dismisses them.
+func (l *attentionList) checkMove() error {
+	move, err := runOp(l.req, api.Do.GetMove, api.None{})
+	if err != nil || move.Other == nil {
+		return err
+	}
+	pageURL, tasks := l.req.URL("/move"), 0
+	for _, task := range move.Tasks {
+		if task.Assignee == "owner" && (task.BeforeMove || move.State == "arrived") {
+			tasks++
+		}
+	}
+	key := l.req.dismissKey("move " + move.Modified.String())
+	switch {
+	case move.State == "requested":
+		l.add(warning, "A move to %s is waiting for an owner’s consent.", move.Other.Name).link("Review the move", pageURL)
+	case tasks == 0:
+	case move.State != "arrived":
+		l.add(warning, "You have %d tasks to do before the move to %s.", tasks, move.Other.Name).
+			link("View the tasks", pageURL).DismissKey = key
+	case time.Since(*move.Modified) < moveTaskPeriod:
+		l.add(warning, "You have %d tasks to do after the move from %s.", tasks, move.Other.Name).
+			link("View the tasks", pageURL).DismissKey = key
+	}
+	return nil
+}
+
+// checkConnectionRequests adds the connection requests that have been reviewed and now wait for the organization.
+func (l *attentionList) checkConnectionRequests() error {
+	requests, err := loadPendingRequests(l.req)
+	for _, r := range requests {
+		switch pageURL := l.req.URL("/requests/" + r.ID); r.State {
+		case "changes_requested":
+			l.add(reminder, "The operator has asked for changes to your request for %s.", r.Name).
+				link("View the request", pageURL)
+		case "approved":
+			l.add(reminder, "Your request for %s was approved. Enable the connection.", r.Name).link("View the request", pageURL)
+		}
+	}
+	return err
+}

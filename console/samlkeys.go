@@ -1,0 +1,82 @@
+package console
+
+import (
+	"strings"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/idp"
+)
+
+// This file holds the actions on the certificates of a SAML identity provider, and on our own key for the connection.
+
+// CertificatesExpire returns when the last of a SAML identity provider's certificates expires, or nil for OpenID Connect.
+func (c connectionDetails) CertificatesExpire() (last *time.Time) {
+	for _, certificate := range c.SAMLCertificates {
+		if last == nil || certificate.Expires.After(*last) {
+			last = &certificate.Expires
+		}
+	}
+	return last
+}
+
+// CertificatesExpireSoon reports whether the last certificate expires soon, or has expired.
+func (c connectionDetails) CertificatesExpireSoon() bool { return expiresSoon(c.CertificatesExpire()) }
+
+// CertificatesHaveExpired reports whether all certificates have expired.
+func (c connectionDetails) CertificatesHaveExpired() bool {
+	return c.CertificatesExpireSoon() && time.Now().After(*c.CertificatesExpire())
+}
+
+// RefusesAllCertificates reports whether no one can sign in, because all certificates have expired.
+func (c connectionDetails) RefusesAllCertificates() bool {
+	return c.CertificatesHaveExpired() && c.SAML.RefuseExpired
+}
+
+// CertificateAdvice says in English how to renew the identity provider's certificate.
+func (c connectionDetails) CertificateAdvice() string {
+	if c.SAML.MetadataURL == "" && idp.IsADFS(c.SAML.EntityID, c.SAML.SSOURL) {
+		return "By default, AD FS publishes its next certificate 20 days before the expiry, and switches to it five days later. Upload the new metadata in between. Otherwise, no one can sign in."
+	}
+	if c.SAML.MetadataURL != "" {
+		return "Create a new certificate at your identity provider. We read it from the metadata URL."
+	}
+	return "Create a new certificate at your identity provider, and update the certificates here before you activate it. Otherwise, no one can sign in."
+}
+
+func refreshSAMLMetadata(req *Request) (Result, error) {
+	return updateSAMLMetadata(req, api.SAMLMetadataUpdate{})
+}
+
+func uploadSAMLMetadata(req *Request) (Result, error) {
+	text, err := readSAMLUpload(req.Form, "metadata")
+	if err != nil {
+		return Result{}, err
+	}
+	return updateSAMLMetadata(req, api.SAMLMetadataUpdate{Metadata: api.Document(text)})
+}
+
+func saveSAMLCertificates(req *Request) (Result, error) {
+	text := strings.TrimSpace(req.Form.Get("certificates"))
+	if text == "" { // the operation would read the metadata URL instead
+		return Result{}, directory.Errorf(directory.KindInvalid, "certificates", "%s is required", "certificates")
+	}
+	return updateSAMLMetadata(req, api.SAMLMetadataUpdate{Certificates: api.Document(text)})
+}
+
+func updateSAMLMetadata(req *Request, update api.SAMLMetadataUpdate) (Result, error) {
+	_, err := runOp(req, api.Do.UpdateSAMLMetadata, update, req.Form.Get("connection"))
+	return Result{Text: "The certificates were updated. Run a test sign-in to check them."}, err
+}
+
+var (
+	replaceSAMLKey = newButtonAction(api.Do.RotateSAMLKey, Result{
+		Text: "A new key was created. Give your identity provider our new certificate, then finish the replacement.",
+	}, "connection")
+	finishSAMLKeyReplacement = withConfirmation(confirmPrompt{
+		Title:  "Remove our previous key?",
+		Text:   "If your identity provider checks our signature or encrypts assertions, it must have our new certificate by now. Otherwise, no one can sign in.",
+		Button: "Remove",
+	}, newButtonAction(api.Do.DropPreviousSecret, Result{Text: "The previous key was removed."}, "connection"))
+)

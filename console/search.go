@@ -1,0 +1,167 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/httpapi/openapi"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+const searchPath = "/search"
+
+// firstResults selects the results that are shown of each kind. The list of that kind has the rest.
+var firstResults = api.Paging{PageSize: 5}
+
+// withSearchPage joins lists of pages, and adds the page that searches them.
+func withSearchPage(lists ...[]Page) []Page {
+	all := slices.Concat(lists...)
+	return append(all, Page{
+		Path: searchPath, Title: "Search", Parent: "", File: "search", Requires: anyCaller{},
+		Show: func(req *Request) (any, error) { return showSearch(req, all) },
+	})
+}
+
+// anyCaller opens a page to every caller with any access. The page must check what it shows.
+type anyCaller struct{}
+
+func (anyCaller) Allows(caller api.Caller) bool { return caller.Authority != 0 }
+func (anyCaller) Endpoint(_, _ string) string   { return "" }
+
+// searchQuery has the limit of the operations that the search runs.
+type searchQuery struct {
+	Search string `json:"search" is:"length=200 text=name"`
+}
+
+// searchData is the data for the search page.
+type searchData struct {
+	Search   string
+	Sections []searchSection
+}
+
+// searchSection holds the results of one kind.
+type searchSection struct {
+	Title   string // English
+	Results []searchResult
+	MoreURL string // the list with all results; empty if there are no more
+}
+
+type searchResult struct{ Name, Detail, URL string }
+
+// showSearch finds results only through operations that the caller may run. Without a search text, it lists the pages.
+func showSearch(req *Request, all []Page) (any, error) {
+	in, err := openapi.ReadForm[searchQuery](req.Query)
+	if err != nil {
+		return nil, err
+	}
+	data := searchData{Search: in.Search, Sections: []searchSection{searchPages(req, all, in.Search)}}
+	for _, source := range listSearchSources(req, in.Search) {
+		section, err := source(req, in.Search)
+		if err != nil {
+			return nil, err
+		}
+		data.Sections = append(data.Sections, section)
+	}
+	data.Sections = slices.DeleteFunc(data.Sections, func(s searchSection) bool { return len(s.Results) == 0 })
+	return data, nil
+}
+
+type searchSource func(req *Request, search string) (searchSection, error)
+
+// listSearchSources returns the kinds of resources that the caller may search from the current page.
+func listSearchSources(req *Request, search string) (sources []searchSource) {
+	inOrganization, mayListTeams := req.Organization.ID != "", api.Do.ListTeams.Allows(req.Caller)
+	add := func(source searchSource, isAllowed bool) {
+		if isAllowed && search != "" {
+			sources = append(sources, source)
+		}
+	}
+	add(searchUsers, inOrganization && api.Do.ListUsers.Allows(req.Caller))
+	add(searchTeams, inOrganization && mayListTeams)
+	add(searchCallerTeams, inOrganization && !mayListTeams && api.Do.GetTeam.Allows(req.Caller))
+	add(searchGroups, inOrganization && api.Do.ListGroups.Allows(req.Caller))
+	add(searchOrganizations, api.Do.ListOrganizations.Allows(req.Caller))
+	return sources
+}
+
+// searchPages finds the pages of the menu and the setup, by their titles in the caller's language and in English.
+func searchPages(req *Request, all []Page, search string) searchSection {
+	found, search := searchSection{Title: "Pages"}, directory.Fold(search)
+	inMenuOrder := slices.SortedStableFunc(slices.Values(all), func(a, b Page) int {
+		// A page without a section has the index -1, and comes last.
+		return cmp.Compare(uint(slices.Index(sections, a.Section)), uint(slices.Index(sections, b.Section)))
+	})
+	for _, page := range inMenuOrder {
+		if page.Section == nil && page.Path != setupPath || !page.Requires.Allows(req.Caller) {
+			continue
+		}
+		result, titles := searchResult{Name: req.Language.Text(page.Title), URL: req.URL(page.Path)}, []string{page.Title}
+		if page.Section != nil && page.Section.title != page.Title {
+			result.Detail, titles = req.Language.Text(page.Section.title), append(titles, page.Section.title)
+		}
+		if directory.ContainsWords(search, collections.Map(append(titles, result.Name, result.Detail), directory.Fold)...) && page.isRelevant(req) {
+			found.Results = append(found.Results, result)
+		}
+	}
+	return found
+}
+
+func searchUsers(req *Request, search string) (searchSection, error) {
+	found, err := runOp(req, api.Do.ListUsers, api.UserQuery{Search: search, Order: orderByName, Paging: firstResults})
+	results := collections.Map(found.Users, func(u api.User) searchResult {
+		result := searchResult{Name: req.Language.FormatUserName(cmp.Or(u.DisplayName, u.UserName)), URL: req.URL("/people/" + u.ID)}
+		if result.Name != u.UserName {
+			result.Detail = u.UserName
+		}
+		return result
+	})
+	return searchSection{"Users", results, moreResultsURL(req.URL("/people"), search, found.NextPage)}, err
+}
+
+func searchTeams(req *Request, search string) (searchSection, error) {
+	found, err := runOp(req, api.Do.ListTeams, api.TeamQuery{Search: search, Names: true, Order: orderByName, Paging: firstResults})
+	results := collections.Map(found.Teams, func(t api.Team) searchResult {
+		return searchResult{Name: t.Name, URL: req.URL("/teams/" + t.ID)}
+	})
+	return searchSection{"Teams", results, moreResultsURL(req.URL("/teams"), search, found.NextPage)}, err
+}
+
+// searchCallerTeams finds the teams that a member administers. It returns all matches, because a member has no list of teams.
+func searchCallerTeams(req *Request, search string) (searchSection, error) {
+	teams, err := req.Console.FindCallerTeams(req, req.NewCall())
+	found, search := searchSection{Title: "Teams"}, directory.Fold(search)
+	for _, team := range teams {
+		if directory.ContainsWords(search, directory.Fold(team.Name)) {
+			found.Results = append(found.Results, searchResult{Name: team.Name, URL: req.URL("/teams/" + string(team.ID))})
+		}
+	}
+	return found, err
+}
+
+func searchGroups(req *Request, search string) (searchSection, error) {
+	found, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Search: search, Names: true, Order: orderByName, Paging: firstResults})
+	results := collections.Map(found.Groups, func(g api.Group) searchResult {
+		return searchResult{Name: g.DisplayName, URL: req.URL("/groups/" + g.ID)}
+	})
+	return searchSection{"Groups", results, moreResultsURL(req.URL("/groups"), search, found.NextPage)}, err
+}
+
+func searchOrganizations(req *Request, search string) (searchSection, error) {
+	region := *req
+	region.Organization = Organization{}
+	found, err := runOp(&region, api.Do.ListOrganizations, api.OrganizationQuery{Search: search, Order: orderByName, Paging: firstResults})
+	results := collections.Map(found.Organizations, func(o api.Organization) searchResult {
+		return searchResult{Name: o.Name, Detail: o.Slug, URL: RootURL(o.Slug)}
+	})
+	return searchSection{"Organizations", results, moreResultsURL(region.URL("/organizations"), search, found.NextPage)}, err
+}
+
+func moreResultsURL(list, search string, next api.NextPage) string {
+	if next.NextPageToken == "" {
+		return ""
+	}
+	return list + "?" + url.Values{"search": {search}}.Encode()
+}

@@ -1,0 +1,164 @@
+package console
+
+import (
+	"slices"
+
+	"domicile/internal/api"
+)
+
+// setupStepDefinition declares one screen of the guided setup.
+type setupStepDefinition struct {
+	ID          string // last segment of the step's path
+	Title, Text string // English heading, and a sentence that says what the step is for
+	File        string // template name
+	// Protocol limits the step to identity providers with that protocol in internal/idp. It is empty for steps that all
+	// protocols share. A new protocol needs its own rows for the URLs and the credentials.
+	Protocol string
+
+	Requires, APICall Operation // as in Page
+	CallsExternalHost bool
+
+	Applies  func(*setupState) bool   // reports whether the organization needs the step; nil if all do
+	Done     func(*setupState) bool   // reports whether the step is finished
+	WaitsFor func(*setupState) string // says for whom an unfinished step waits, if for anyone; may be nil
+	Load     func(*Request, *setupFlow) (any, error)
+	Actions  map[string]setupAction
+}
+
+// setupSteps lists the steps of the guided setup, in order.
+var setupSteps = []setupStepDefinition{
+	{
+		ID: "provider", Title: "Choose your identity provider", File: "setup-provider",
+		Text:     "The next steps use the labels of your identity provider’s own screens.",
+		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnections,
+		Done: (*setupState).hasProvider, Load: loadProviderChoices,
+	},
+	{
+		ID: "urls", Title: "Copy our URLs", File: "setup-urls", Protocol: "oidc",
+		Text:     "Register an application at your identity provider, and paste these URLs into it.",
+		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.GetConnectionSetup,
+		Done: (*setupState).hasCopiedURLs, Load: loadSetupConnectionForm,
+	},
+	{
+		ID: "credentials", Title: "Enter the credentials", File: "setup-credentials", Protocol: "oidc",
+		Text:     "Copy these values from the application that you registered. We check them when you save.",
+		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
+		Done: (*setupState).hasSavedForm, Load: loadSetupConnectionForm,
+		Actions: map[string]setupAction{"save": saveSetupCredentials},
+	},
+	{
+		ID: "saml-urls", Title: "Copy our URLs", File: "setup-urls", Protocol: "saml",
+		Text:     "Register an application at your identity provider, and paste these URLs into it.",
+		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.GetSAMLSetup,
+		Done: (*setupState).hasCopiedURLs, Load: loadSetupConnectionForm,
+	},
+	{
+		ID: "saml-metadata", Title: "Enter the metadata", File: "setup-credentials", Protocol: "saml",
+		Text:     "The metadata tells us where your users sign in, and which certificates to trust. We check it when you save.",
+		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
+		Done: (*setupState).hasSavedForm, Load: loadSetupConnectionForm,
+		Actions: map[string]setupAction{"save": saveSetupCredentials},
+	},
+	{
+		ID: "domain", Title: "Verify your domain", File: "setup-domain",
+		Text:     "A DNS record proves that the domain of your email addresses is yours.",
+		Requires: api.Do.VerifyDomain, APICall: api.Do.ListDomains, CallsExternalHost: true,
+		Done: (*setupState).areDomainsVerified, WaitsFor: (*setupState).waitForDomains, Load: loadSetupDomains,
+		Actions: map[string]setupAction{"claim": inSetup(claimDomain), "verify": verifySetupDomain},
+	},
+	{
+		ID: "test", Title: "Test sign-in", File: "setup-test",
+		Text:     "Sign in at your identity provider to check the connection. This does not sign you in here.",
+		Requires: api.Do.EditConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
+		Done:    (*setupState).isTested,
+		Actions: map[string]setupAction{"test": inSetup(testConnectionRequest)},
+	},
+	{
+		ID: "enable", Title: "Review and enable", File: "setup-enable",
+		Text:     "Nothing changes for your users until the connection is enabled.",
+		Requires: api.Do.SubmitConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
+		Done: (*setupState).IsEnabled, WaitsFor: (*setupState).waitForActivation,
+		Actions: map[string]setupAction{
+			"submit": inSetup(submitConnectionRequest), "activate": inSetup(activateConnectionRequest),
+		},
+	},
+	{
+		ID: "token", Title: "Create the SCIM token", File: "setup-token",
+		Text:     "With this token, your identity provider creates, updates and deactivates your users.",
+		Requires: api.Do.CreateScimToken, APICall: api.Do.ListScimTokens,
+		Applies: (*setupState).usesSCIM, Done: (*setupState).HasToken, WaitsFor: (*setupState).waitForSCIM,
+		Actions: map[string]setupAction{
+			"request": inSetup(requestDirectorySync), "activate": inSetup(activateDirectorySync), "create-token": createSetupToken,
+		},
+	},
+	{
+		ID: "first-user", Title: "Sync the first user", File: "setup-first-user",
+		Text:     "Assign a user to the application at your identity provider, and start provisioning.",
+		Requires: api.Do.ListScimTokens,
+		Applies:  (*setupState).usesSCIM, Done: (*setupState).hasSynced, WaitsFor: (*setupState).waitForFirstUser,
+		Load: loadLastSyncFailure,
+	},
+	{
+		ID: stepGoogle, Title: "Connect Google Workspace", File: "setup-google",
+		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
+		Requires: api.Do.UpdateGoogleSync, APICall: api.Do.GetGoogleSync, CallsExternalHost: true,
+		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).isGoogleConnected, WaitsFor: (*setupState).waitForSCIM,
+		Load: loadSetupGoogleSync,
+		Actions: map[string]setupAction{
+			"request": inSetup(requestDirectorySync), "activate": inSetup(activateDirectorySync), "connect": connectGoogleInSetup,
+		},
+	},
+	{
+		ID: stepGooglePlan, Title: "Approve the first plan", File: "setup-google-plan",
+		Text:     "Select who is provisioned, and review what the first run will change.",
+		Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
+		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).hasGoogleStarted, WaitsFor: (*setupState).waitForGooglePlan,
+		Load: loadSetupGoogleSync,
+		Actions: map[string]setupAction{
+			"run": inSetup(runGoogleSync), "approve": inSetup(approveGooglePlan), "readmit": inSetup(readmitGoogleUser),
+		},
+	},
+	{
+		ID: "groups", Title: "Map groups", File: "setup-groups",
+		Text:     "Your identity provider’s groups determine who is in which team, and who has which role.",
+		Requires: api.Do.PutAccess, APICall: api.Do.GetAccess,
+		Applies: (*setupState).receivesGroups, Done: (*setupState).areGroupsMapped, WaitsFor: (*setupState).waitForGroups,
+		Load:    loadSetupGroups,
+		Actions: map[string]setupAction{"map": mapSetupGroup, "review": reviewSetupMappings, "apply": applySetupMappings},
+	},
+	{
+		ID: "break-glass", Title: "Set up a break-glass account", File: "setup-break-glass",
+		Text:     "A break-glass account can sign in and repair single sign-on when your identity provider fails.",
+		Requires: api.Do.UpdateOrganization, APICall: api.Do.GetOrganization,
+		Done: (*setupState).hasBreakGlass, WaitsFor: (*setupState).waitForBreakGlass,
+		Actions: map[string]setupAction{"save": inSetup(saveBreakGlassAccounts), "mail-setup": inSetup(sendEnrollmentLink)},
+	},
+}
+
+// SetupStep is a step of the guided setup, with its progress in one organization.
+type SetupStep struct {
+	ID          string
+	Title, Text string // in English
+	URL         string
+	Done        bool
+	WaitsFor    string // English phrase that says for whom the step waits; empty if it is up to the caller
+}
+
+// LoadSetupSteps returns the steps of the guided setup that the caller may take. It contacts no other host, and reads
+// only one user.
+func LoadSetupSteps(req *Request) ([]SetupStep, error) {
+	flow, err := loadSetupFlow(req, setupSteps, "", nil)
+	if err != nil {
+		return nil, err
+	}
+	return flow.Steps, nil
+}
+
+// selectSetupSteps returns the steps that apply to an organization. The step with the given ID is included in any case,
+// because the caller has opened it.
+func selectSetupSteps(all []setupStepDefinition, s *setupState, current string) []setupStepDefinition {
+	return slices.DeleteFunc(slices.Clone(all), func(d setupStepDefinition) bool {
+		applies := (d.Protocol == "" || d.Protocol == s.Provider.Protocol) && (d.Applies == nil || d.Applies(s))
+		return !applies && d.ID != current
+	})
+}

@@ -1,0 +1,197 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+var userPage = Page{
+	Path: "/people/:id", Title: "User", Parent: "/people", File: "person", Requires: api.Do.GetUser, Show: showPerson,
+	Actions: map[string]Action{
+		"save":       newFormAction(api.Do.UpdateUser, Result{Text: "The user was updated."}),
+		"activate":   newFormAction(api.Do.UpdateUser, Result{Text: "The user was activated."}),
+		"deactivate": deactivateUser,
+		"reinvite":   newFormAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
+		"leave-team": removeUserFromTeam,
+		"give":       withOwnerConfirmation(assignRole),
+		"take":       removeRole,
+		"delete":     deleteUser,
+		"sign-out":   signOutUser,
+		"export":     exportUser,
+		"unlink":     unlinkUser,
+	},
+}
+
+// personData is the data for a user's page.
+type personData struct {
+	api.UserWithGroups
+	May         userPermissions
+	Details     []attributeView
+	Access      *api.UserAccess     // nil if the user is deleted, or the caller may not see access
+	Roles       []string            // roles that can be assigned
+	Explanation *accessExplanation  // nil unless an explanation was requested
+	Sessions    []api.PersonSession // empty if the caller may not see sessions
+	HasSessions bool                // the page has a section for sessions
+	Links       *userLinks          // nil if the caller may not see links
+	Activity    *userActivity       // nil if the caller may not read the logs
+	StatusCause *datedSentence      // who deactivated or deleted the user; nil if that is unknown
+
+	HasSignInGroups bool // at least one of the user's groups comes from sign-ins
+}
+
+// userActivity holds the newest log entries about a user, prepared for display.
+type userActivity struct {
+	SignIns    []signInRow
+	SyncLog    []syncLogRow
+	Audit      []auditRow
+	LastSignIn *time.Time
+	Refusal    *signInRow // the last attempt to sign in, if it was refused
+}
+
+// datedSentence is a sentence about something that happened at a known time.
+type datedSentence struct {
+	Sentence sentence
+	At       time.Time
+}
+
+// Name returns the name that the page shows for the user.
+func (p personData) Name() string { return cmp.Or(p.DisplayName, p.UserName) }
+
+// IsProvisioned reports whether the user is provisioned through SCIM, and can therefore be changed only by the identity
+// provider.
+func (p personData) IsProvisioned() bool { return p.Source == "scim" }
+
+// IsEditable reports whether the page offers to change the user.
+func (p personData) IsEditable() bool { return p.May.Change && !p.IsProvisioned() && p.Deleted == nil }
+
+// PrimaryEmail returns the user's primary email address, or "" if there is none.
+func (p personData) PrimaryEmail() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
+
+func showPerson(req *Request) (any, error) {
+	user, err := runOp(req, api.Do.GetUser, api.None{}, req.ID)
+	if err != nil {
+		return nil, err
+	}
+	data := &personData{UserWithGroups: user, May: newUserPermissions(req.Caller)}
+	if data.May.ReadLogs {
+		if err := data.loadActivity(req); err != nil {
+			return nil, err
+		}
+	}
+	if user.Deleted != nil {
+		actor := req.describeActor(req.lookupActor(user.Deleted.Actor, make(map[string]actorView)))
+		data.StatusCause = &datedSentence{
+			req.buildSentence("{actor} deleted {subject}", actor, sentencePart{Name: data.Name()}), user.Deleted.At,
+		}
+		return data, nil
+	}
+	if data.Details, err = req.loadUserAttributes(req.ID); err != nil {
+		return nil, err
+	}
+	// A user whom SCIM manages has no such groups.
+	data.HasSignInGroups = !data.IsProvisioned() && slices.ContainsFunc(user.Groups, func(g api.UserGroup) bool {
+		group, err := runOp(req, api.Do.GetGroup, api.None{}, g.ID)
+		return err == nil && group.Connection != ""
+	})
+	if data.HasSessions = api.Do.ListSessions.Allows(req.Caller); data.HasSessions {
+		sessions, err := runOp(req, api.Do.ListSessions, api.SessionQuery{User: req.ID})
+		if err != nil {
+			return nil, err
+		}
+		data.Sessions = sessions.Sessions
+	}
+	if api.Do.ListUserLinks.Allows(req.Caller) {
+		if data.Links, err = loadUserLinks(req); err != nil {
+			return nil, err
+		}
+	}
+	if api.Do.GetUserAccess.Allows(req.Caller) {
+		err = data.loadAccess(req)
+	}
+	return data, err
+}
+
+func (p *personData) loadAccess(req *Request) error {
+	access, err := runOp(req, api.Do.GetUserAccess, api.None{}, req.ID)
+	if err != nil {
+		return err
+	}
+	p.Access = &access
+	if p.Roles, err = req.listAssignableRoles(); err != nil {
+		return err
+	}
+	if roleOrTeam := strings.TrimSpace(req.Query.Get("lacks")); roleOrTeam != "" {
+		p.Explanation, err = p.explainAccess(req, roleOrTeam)
+	}
+	return err
+}
+
+func (p *personData) loadActivity(req *Request) error {
+	found, err := runOp(req, api.Do.GetUserActivity, api.None{}, req.ID)
+	if err != nil {
+		return err
+	}
+	p.Activity = &userActivity{
+		SignIns:    collections.Map(found.SignIns, req.newSignInRow),
+		SyncLog:    collections.Map(found.SyncLog, req.newSyncLogRow),
+		Audit:      collections.Map(found.Audit, req.newAuditRow),
+		LastSignIn: found.LastSignIn,
+	}
+	if rows := p.Activity.SignIns; len(rows) > 0 && rows[0].Outcome == "refused" {
+		p.Activity.Refusal = &rows[0]
+	}
+	if d := found.Deactivation; d != nil {
+		actor := req.describeActor(req.newNamedActorView(d.Actor, d.ActorName))
+		p.StatusCause = &datedSentence{req.buildSentence(userDeactivated, actor, sentencePart{Name: p.Name()}), d.At}
+	}
+	return addMissingDomains(req, p.Activity.SignIns)
+}
+
+func assignRole(req *Request) (Result, error) {
+	if req.Form.Get("role") == "" {
+		return Result{}, directory.Errorf(directory.KindInvalid, "role", "choose a role")
+	}
+	_, err := runOpWithForm(req, api.Do.GiveRole, req.Form, req.ID, req.Form.Get("role"))
+	return Result{Text: "The role was assigned."}, err
+}
+
+var removeRole = withImpact(countUsersLosingAccess, withUserConfirmation(confirmPrompt{
+	Title: "Remove this role from %s?", Button: "Remove",
+	Text: "The manual assignment is removed. A user who also has the role through a group keeps it.",
+}, newButtonAction(api.Do.TakeRole, Result{Text: "The role was removed."}, "role")))
+
+var removeUserFromTeam = withImpact(countUsersLosingAccess, withUserConfirmation(removeMemberPrompt, func(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.Form.Get("team"), req.ID)
+	return Result{Text: "The manual assignment was removed."}, err
+}))
+
+var signOutUser = withUserConfirmation(confirmPrompt{
+	Title: "End all sessions of %s?", Text: "The user is signed out everywhere, and can sign in again.", Button: "End all sessions",
+}, newButtonAction(api.Do.EndUserSessions, Result{Text: "The user was signed out of all sessions."}))
+
+var deleteUser = withUserConfirmation(confirmPrompt{
+	Title: "Remove %s?", Text: "The user immediately loses all access. You can restore them later.", Button: "Remove from the organization",
+}, func(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, req.ID)
+	return Result{Text: "The user was removed. You can undo this action.", Redirect: "/people", UndoPath: "/restore"}, err
+})
+
+var deactivateUser = withUserConfirmation(confirmPrompt{
+	Title: "Deactivate %s?", Text: deactivateUsers.Text, Button: "Deactivate",
+}, func(req *Request) (Result, error) {
+	return Result{Text: "The user was deactivated."}, req.setUserActive(req.ID, false)
+})
+
+func (req *Request) setUserActive(id string, active bool) error {
+	patch, err := api.NewPatch[api.UserChange](map[string]bool{"active": active})
+	if err == nil {
+		_, err = runOp(req, api.Do.UpdateUser, patch, id)
+	}
+	return err
+}

@@ -1,0 +1,113 @@
+package console
+
+import "domicile/internal/api"
+
+var (
+	webhookPages       = newWebhookPages(api.Do.EventOperations, api.Do.WebhookOperations)
+	regionWebhookPages = newWebhookPages(api.Do.Region.EventOperations, api.Do.Region.WebhookOperations)
+)
+
+// newWebhookPages returns the event page and the webhook pages for an organization or for the region.
+func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page {
+	return []Page{
+		{
+			Path:     "/events",
+			Title:    "Events",
+			Section:  sectionLogs,
+			File:     "events",
+			Requires: feed.ListEvents,
+			Show:     showEvents,
+		},
+		{
+			Path: "/webhooks", Title: "Webhooks", Section: sectionSettings, File: "webhooks", Requires: do.ListWebhooks,
+			Show: newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
+				"create": newWebhookSecretAction(do.CreateWebhook),
+			},
+		},
+		{
+			Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook,
+			Show: newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
+				"save":   newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
+				"rotate": newWebhookSecretAction(do.RotateWebhookSecret),
+				"finish": newWebhookAction(do.FinishWebhookRotation, api.None{},
+					"The rotation is complete. Events are now signed only with the new secret."),
+				"start": newResumeWebhookAction(do.UpdateWebhook),
+				"skip":  newWebhookAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
+				"test":  newTestEventAction(do.TestWebhook, do.GetWebhook),
+				"delete": withConfirmation(confirmDeleteWebhook, newButtonAction(do.DeleteWebhook, Result{
+					Text: "The webhook was deleted.", Redirect: "/webhooks",
+				})),
+			}, CallsExternalHost: true,
+		},
+	}
+}
+
+// webhookList is the template data for the list of webhooks, and webhookData is the template data for a single
+// webhook's page. The InitialValues field holds the form's initial values.
+type (
+	webhookList struct {
+		api.Webhooks
+		InitialValues api.WebhookFields
+	}
+	webhookData struct {
+		api.Webhook
+		InitialValues api.WebhookFields
+		FailedTest    *api.Delivery // set after a test event that the receiver did not accept
+	}
+)
+
+func newWebhookListLoader(list api.Operation[api.None, api.Webhooks]) func(*Request) (any, error) {
+	return func(req *Request) (any, error) {
+		webhooks, err := runOp(req, list, api.None{})
+		return webhookList{Webhooks: webhooks}, err
+	}
+}
+
+func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
+	return func(req *Request) (any, error) {
+		webhook, err := runOp(req, get, api.None{}, req.ID)
+		return webhookData{Webhook: webhook, InitialValues: webhook.WebhookFields}, err
+	}
+}
+
+// newWebhookSecretAction returns an action that creates a webhook or rotates its secret, and then shows the secret once.
+func newWebhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Action {
+	return func(req *Request) (Result, error) {
+		created, err := runOpWithForm(req, op, req.Form, req.ID)
+		data := keySecretData{Name: created.Name, Secret: string(created.Secret), IsWebhook: true}
+		return Result{Data: data, File: "key", Created: true}, err
+	}
+}
+
+// newResumeWebhookAction returns an action that resumes a webhook that was paused at the receiver's request.
+func newResumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
+	return func(req *Request) (Result, error) {
+		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
+		if err == nil {
+			_, err = runOp(req, update, patch, req.ID)
+		}
+		return Result{Text: "The webhook was restarted."}, err
+	}
+}
+
+func newWebhookAction[In any](op api.Operation[In, api.Webhook], in In, successText string) Action {
+	return func(req *Request) (Result, error) {
+		_, err := runOp(req, op, in, req.ID)
+		return Result{Text: successText}, err
+	}
+}
+
+func newTestEventAction(op api.Operation[api.None, api.Delivery], get api.Operation[api.None, api.Webhook]) Action {
+	return func(req *Request) (Result, error) {
+		delivery, err := runOp(req, op, api.None{}, req.ID)
+		if err == nil && (delivery.Status/100 != 2 || delivery.Problem != "") {
+			webhook, err := runOp(req, get, api.None{}, req.ID)
+			return Result{File: "webhook", Data: webhookData{webhook, webhook.WebhookFields, &delivery}}, err
+		}
+		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.DurationMillis}}, err
+	}
+}
+
+var confirmDeleteWebhook = confirmPrompt{
+	Title: "Delete the webhook?", Text: "Events will no longer be sent to its URL.", Button: "Delete",
+}

@@ -1,0 +1,284 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/admin/disclosure"
+	"domicile/admin/ledger"
+	"domicile/events"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+	"domicile/internal/seal"
+)
+
+// Deps holds the dependencies of a Service.
+type Deps struct {
+	ledger.Ledger
+	Events   *events.Service
+	Keyring  *seal.Keyring
+	Identity seal.Identity // binds encrypted secrets to this region and cluster
+	HTTP     *http.Client  // client that enforces the egress restrictions
+	Dev      bool          // allow plain HTTP URLs
+	NewID    func() string
+	Now      func() time.Time
+}
+
+// Service manages webhooks and delivers events to them. It is safe for concurrent use. Its errors are of type
+// *directory.Error.
+type Service struct {
+	Deps
+	*senderSet
+}
+
+// New creates a Service.
+func New(deps Deps) *Service { return &Service{Deps: deps, senderSet: newSenderSet()} }
+
+// Operations returns the API operations for organization webhooks and region webhooks.
+func (s *Service) Operations() (all []api.Handler) {
+	for _, do := range []api.WebhookOperations{api.Do.WebhookOperations, api.Do.Region.WebhookOperations} {
+		all = append(all,
+			api.Bind(do.CreateWebhook, s.Create), api.Bind(do.ListWebhooks, s.List), api.Bind(do.GetWebhook, s.Get),
+			api.Bind(do.UpdateWebhook, s.Update),
+			api.Bind(do.DeleteWebhook, s.Delete), api.Bind(do.RotateWebhookSecret, s.RotateSecret),
+			api.Bind(do.FinishWebhookRotation, s.FinishRotation),
+			api.Bind(do.ReplayWebhook, s.Replay), api.Bind(do.TestWebhook, s.SendTestEvent))
+	}
+	return all
+}
+
+func toAPIWebhook(w *directory.Webhook) api.Webhook {
+	out := api.Webhook{
+		ID:            string(w.ID),
+		WebhookFields: api.WebhookFields(w.WebhookFields),
+		Rotating:      len(w.Previous) > 0,
+		Cursor:        events.FormatCursor(w.Cursor),
+		FailingSince:  w.Failing.UTCOrNil(),
+		GoneSince:     w.Gone.UTCOrNil(),
+		ResumeAt:      w.Resume.UTCOrNil(),
+		Created:       w.Created.UTC(),
+		Modified:      w.Modified.UTC(),
+	}
+	for _, d := range slices.Backward(w.Deliveries) {
+		out.Deliveries = append(out.Deliveries, toAPIDelivery(d))
+	}
+	return out
+}
+
+func toAPIDelivery(d directory.Delivery) api.Delivery {
+	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, DurationMillis: d.DurationMillis, Problem: d.Problem}
+	if d.Type != typeTest {
+		out.Event = events.FormatCursor(d.Event)
+	}
+	return out
+}
+
+// List returns an organization's webhooks, or the region's webhooks if the call names no organization.
+func (s *Service) List(ctx context.Context, call api.Call, _ api.None) (api.Webhooks, error) {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return api.Webhooks{}, err
+	}
+	if call.Organization != "" {
+		if _, err := ledger.FindOrganization(view, call); err != nil {
+			return api.Webhooks{}, err
+		}
+	}
+	webhooks := view.WebhooksOf(directory.OrganizationID(call.Organization))
+	return api.Webhooks{Webhooks: collections.Map(slices.Collect(webhooks), toAPIWebhook)}, nil
+}
+
+// Get returns a webhook, or a KindNotFound error if it does not exist.
+func (s *Service) Get(ctx context.Context, call api.Call, _ api.None) (api.Webhook, error) {
+	w, err := s.find(ctx, call)
+	if err != nil {
+		return api.Webhook{}, err
+	}
+	return toAPIWebhook(w), nil
+}
+
+func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, error) {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return nil, err
+	}
+	w, ok := view.Webhook(directory.OrganizationID(call.Organization), directory.WebhookID(call.ID))
+	if !ok {
+		return nil, ledger.NotFoundError("webhook", call.ID)
+	}
+	return w, nil
+}
+
+// Create creates a webhook, which receives only future events. It fails with KindInvalid if a field is invalid,
+// KindNotFound if the organization does not exist, and KindTooLarge if there are too many webhooks.
+func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookFields) (api.CreatedWebhook, error) {
+	w := &directory.Webhook{ID: directory.WebhookID(s.NewID()), Organization: directory.OrganizationID(call.Organization)}
+	if err := s.applyFields(call, w, &in); err != nil {
+		return api.CreatedWebhook{}, err
+	}
+	secret, err := s.generateSecret(w)
+	if err != nil {
+		return api.CreatedWebhook{}, err
+	}
+	if _, err := s.put(ctx, call, w, nil); err != nil {
+		return api.CreatedWebhook{}, err
+	}
+	call.ID = string(w.ID)
+	created, err := s.Get(ctx, call, api.None{})
+	return api.CreatedWebhook{Webhook: created, Secret: api.Secret(secret.Reveal())}, err
+}
+
+// applyFields validates the fields and sets them on a webhook.
+func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.WebhookFields) error {
+	oldURL, oldAttributes := w.URL, w.Attributes
+	w.WebhookFields = directory.WebhookFields(*in)
+	w.Name, w.URL = strings.TrimSpace(w.Name), strings.TrimSpace(w.URL)
+	if err := cmp.Or(directory.ValidateText("name", w.Name), w.Validate()); err != nil {
+		return err
+	}
+	if w.URL != oldURL { // a new receiver has not been granted any attributes yet
+		oldAttributes = nil
+	}
+	if err := disclosure.ValidateAttributeListChange(call, w.Attributes, oldAttributes); err != nil {
+		return err
+	}
+	if w.SubscribesToLogs() && !call.HasScope("logs:read") {
+		return directory.Errorf(directory.KindForbidden, "types",
+			"subscribing to log events requires the logs:read permission")
+	}
+	u, err := url.Parse(w.URL)
+	switch {
+	case err != nil || u.Host == "" || u.Fragment != "" || u.Scheme != "https" && !s.Dev:
+		return directory.Errorf(directory.KindInvalid, "url",
+			"the URL must start with https:// and must not contain a fragment (#)")
+	case u.User != nil && w.URL != oldURL:
+		// Check only new URLs, so that an existing webhook with credentials in its URL can still be paused.
+		return directory.Errorf(directory.KindInvalid, "url",
+			"the URL must not contain a user name or password; use the signature to authenticate events")
+	}
+	return nil
+}
+
+// generateSecret creates and returns a new secret. It stores an encrypted copy in the webhook.
+func (s *Service) generateSecret(w *directory.Webhook) (seal.Secret, error) {
+	key, err := base64.RawURLEncoding.DecodeString(seal.RandomText(32))
+	if err != nil {
+		return seal.Secret{}, err
+	}
+	// Use standard base64, because some webhook libraries accept no other variant.
+	secret := seal.NewSecret(prefixSecret + base64.StdEncoding.EncodeToString(key))
+	sealed, err := s.Keyring.Seal(s.secretScope(w), secret)
+	w.Secret = sealed
+	return secret, err
+}
+
+func (s *Service) secretScope(w *directory.Webhook) seal.Scope {
+	return w.ID.SecretRow().SealContext(s.Identity.Region, s.Identity.Cluster, w.Organization)
+}
+
+// put stores a webhook unless it has changed since it was read. If a position is given, put also moves the webhook's
+// cursor there.
+func (s *Service) put(
+	ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition,
+) (command.Result, error) {
+	p := &command.PutWebhook{
+		ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous,
+	}
+	if from != nil {
+		p.SetCursor, p.From = true, *from
+	}
+	return s.Propose(ctx, call, p)
+}
+
+// modify calls the change function on a copy of the current webhook and stores the result. It retries on a version
+// conflict.
+func (s *Service) modify(
+	ctx context.Context, call api.Call, change func(*directory.Webhook) (*directory.EventPosition, error),
+) (api.Webhook, error) {
+	err := ledger.RetryIfStale(func() error {
+		current, err := s.find(ctx, call)
+		if err != nil {
+			return err
+		}
+		next := *current
+		from, err := change(&next)
+		if err != nil {
+			return err
+		}
+		_, err = s.put(ctx, call, &next, from)
+		return err
+	})
+	if err != nil {
+		return api.Webhook{}, err
+	}
+	return s.Get(ctx, call, api.None{})
+}
+
+// Update applies a patch to a webhook. It fails with KindInvalid if a field is invalid, and KindNotFound if the webhook
+// does not exist.
+func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.WebhookFields]) (api.Webhook, error) {
+	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
+		fields, err := ledger.ApplyPatch(in, api.WebhookFields(w.WebhookFields))
+		if err != nil {
+			return nil, err
+		}
+		return nil, s.applyFields(call, w, &fields)
+	})
+}
+
+// RotateSecret gives a webhook a new secret, which is returned only once. Events are signed with both secrets until
+// FinishRotation is called. It fails with KindNotFound if the webhook does not exist, and KindConflict if a rotation is
+// in progress.
+func (s *Service) RotateSecret(ctx context.Context, call api.Call, _ api.None) (rotated api.CreatedWebhook, err error) {
+	rotated.Webhook, err = s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
+		if len(w.Previous) > 0 {
+			return nil, directory.Errorf(directory.KindConflict, "",
+				"a secret rotation is already in progress; finish the current rotation first")
+		}
+		w.Previous = w.Secret
+		secret, err := s.generateSecret(w)
+		rotated.Secret = api.Secret(secret.Reveal())
+		return nil, err
+	})
+	return rotated, err
+}
+
+// FinishRotation removes the previous secret, so that events are signed only with the new one. It fails with
+// KindNotFound if the webhook does not exist.
+func (s *Service) FinishRotation(ctx context.Context, call api.Call, _ api.None) (api.Webhook, error) {
+	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
+		w.Previous = nil
+		return nil, nil
+	})
+}
+
+// Delete removes a webhook. It fails with KindNotFound if the webhook does not exist.
+func (s *Service) Delete(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.DeleteWebhook{ID: directory.WebhookID(call.ID)})
+	return api.None{}, err
+}
+
+// typeTest is the type of a test event.
+const typeTest = "webhook.test"
+
+// SendTestEvent sends a test event and returns the result of the attempt. It fails with KindNotFound if the webhook does not
+// exist.
+func (s *Service) SendTestEvent(ctx context.Context, call api.Call, _ api.None) (api.Delivery, error) {
+	w, err := s.find(ctx, call)
+	if err != nil {
+		return api.Delivery{}, err
+	}
+	test := events.PositionedEvent{
+		Event: api.Event{Type: typeTest, Time: s.Now().UTC(), Organization: call.Organization, ID: "test." + s.NewID()},
+	}
+	return toAPIDelivery(s.deliver(ctx, w, &test, new(expediteState))), nil
+}
