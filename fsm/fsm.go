@@ -26,7 +26,7 @@ type FSM struct {
 	state  *state.State
 	halted error // if non-nil, the reason why no more entries are applied
 
-	view         atomic.Pointer[state.View]
+	view         atomic.Value  // *state.View; see "Build time" in DESIGN.md
 	index        atomic.Uint64 // last raft index that was applied and published
 	restoreCount atomic.Uint64 // number of snapshots restored
 
@@ -49,7 +49,7 @@ func New(identity state.Identity, halt func(error)) *FSM {
 }
 
 // View returns an immutable view of the state that this node has applied.
-func (f *FSM) View() *state.View { return f.view.Load() }
+func (f *FSM) View() *state.View { return f.view.Load().(*state.View) }
 
 // Index returns the raft index of the last entry applied since the node started. It is meant for package cluster and
 // for metrics. Readers must wait for a seq rather than an index, because raft's internal entries (no-ops and barriers)

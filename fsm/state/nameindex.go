@@ -15,7 +15,8 @@ type nameEntry struct {
 }
 
 // newNameIndex returns an empty name index. Entries with the same name are in descending order of their primary keys.
-func (t *table[P]) newNameIndex() tree.Of[nameEntry] {
+// It is not a method, because every package that uses a table would then compile the B-tree.
+func newNameIndex[P any](t *table[P]) tree.Of[nameEntry] {
 	return tree.New(func(a, b nameEntry) bool {
 		if a.name != b.name {
 			return a.name < b.name

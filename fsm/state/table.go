@@ -141,7 +141,7 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 		s.hashes = tree.New(func(a, b hashRow) bool { return lessHash(a.hash, b.hash) })
 	}
 	if t.names != nil {
-		s.names = t.newNameIndex()
+		s.names = newNameIndex(t)
 	}
 	return s
 }
