@@ -26,7 +26,7 @@ type helloResponse struct {
 }
 
 // A helloRequest says who sends callHello. Early releases send none and reject additional fields, so they get a response
-// without the addresses of other nodes. Releases before v0.21 do not read the value.
+// without the addresses of other nodes. Releases up to v0.19 do not read the value.
 type helloRequest uint64
 
 const (

@@ -25,7 +25,7 @@ type progressReport struct {
 
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
 // contains a seq, the handler waits briefly for that seq to be applied and then reports only the position. Releases
-// before v0.7 respond without waiting.
+// up to v0.5 respond without waiting.
 func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
@@ -80,14 +80,14 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 		return progressReport{}, err
 	}
 	var p progressReport
-	p.last, p.Seq, p.level, p.Version = r.Uint(), r.Uint(), max(r.Uint(), 1), r.Text()
+	p.last, p.Seq, p.level, p.Version = r.Uint(), r.Uint(), r.Uint(), r.Text()
 	if expiry := r.Uint(); expiry > 0 {
 		p.Certificate = time.Unix(int64(expiry), 0).UTC()
 	}
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
 	if r.Len() > 0 {
 		p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
-	} else { // Releases up to v0.12 do not distinguish a full disk from a stalled one.
+	} else { // Releases up to v0.11 do not distinguish a full disk from a stalled one.
 		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
 	}
 	return p, r.Err() // Newer releases may send more fields.

@@ -232,7 +232,7 @@ func (s *peerSession) handleLeaderLost(ctx context.Context, r *wire.Reader, w *w
 
 func (s *peerSession) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
 	id, actor := r.Text(), ""
-	if r.Len() > 0 { // Releases before v0.6 do not send the actor.
+	if r.Len() > 0 { // Releases up to v0.5 do not send the actor.
 		actor = r.Text()
 	}
 	if err := r.Finish(); err != nil {

@@ -167,7 +167,7 @@ func (srv *server) startSignIn(c *gin.Context) error {
 	return srv.startProviderSignIn(c, request)
 }
 
-// switchRegion redirects the browser to another region. Only the sign-in page of v0.23 and earlier posts a region, and a browser
+// switchRegion redirects the browser to another region. Only the sign-in page of v0.19 and earlier posts a region, and a browser
 // may still have that page open.
 func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
 	for _, region := range srv.regionLinks(c, loginHintQuery(input), returnTo) {

@@ -9,7 +9,7 @@ import (
 )
 
 // correctSAMLExpiry stores when a connection's last signer expires, and reports whether the connection had another date.
-// Releases before v0.20 counted certificate authorities too, and their dates also return with restores, moves and requests.
+// v0.19 counted certificate authorities too, and its dates also return with restores, moves and requests.
 func (s *Service) correctSAMLExpiry(ctx context.Context, c *directory.Connection) (bool, error) {
 	if len(c.SAML.Certificates) < 2 {
 		return false, nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A release before v0.21 could keep stale entries below a snapshot. They remain if that snapshot is removed.
+// A release up to v0.19 could keep stale entries below a snapshot. They remain if that snapshot is removed.
 func TestOpen_explainsAGapAboveTheNewestSnapshot(t *testing.T) {
 	for _, snapshot := range []uint64{0, 3, 20} {
 		bench := newFixture(t)

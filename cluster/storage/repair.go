@@ -73,7 +73,7 @@ func checkNoGap(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta)
 }
 
 // deleteBelowGap deletes the entries below the last gap at or before an index. The node has installed a snapshot over them, so
-// they may be stale. They remain if the node stopped just then, or ran a release before v0.21.
+// they may be stale. They remain if the node stopped just then, or ran v0.19 or earlier.
 func deleteBelowGap(logs raft.LogStore, runEnds []uint64, index uint64, logger *slog.Logger) error {
 	runs, _ := slices.BinarySearch(runEnds, index)
 	if runs == 0 {

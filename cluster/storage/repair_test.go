@@ -64,7 +64,7 @@ func TestOpen_repairsLogToMatchSnapshot(t *testing.T) {
 	}
 }
 
-// A release before v0.21 kept the entries below an installed snapshot, even after the node had taken a later one.
+// A release up to v0.19 kept the entries below an installed snapshot, even after the node had taken a later one.
 func TestOpen_deletesEntriesBelowAGap(t *testing.T) {
 	for _, test := range []struct{ resumesAt, snapshot, wantFirst uint64 }{{10, 30, 1}, {11, 30, 11}, {21, 20, 21}, {21, 21, 21}, {21, 30, 21}} {
 		bench := newFixture(t)

@@ -39,7 +39,7 @@ type Time int64
 // UTC converts t to a time.Time in UTC.
 func (t Time) UTC() time.Time { return time.UnixMicro(int64(t)).UTC() }
 
-// lastEncodableTime is the end of the year 9999. JSON cannot encode a later expiry, which releases before v0.25 accepted.
+// lastEncodableTime is the end of the year 9999. JSON cannot encode a later expiry, which releases up to v0.19 accepted.
 const lastEncodableTime Time = 253_402_300_799_000_000
 
 // UTCOrNil is like UTC, but returns nil if t is zero, and never a time that a response cannot hold.

@@ -17,8 +17,7 @@ type Member struct {
 	Health
 }
 
-// Health is the status that a node reports about itself. Releases before v0.5 report only Version and Seq. Releases up
-// to v0.2 report only Seq.
+// Health is the status that a node reports about itself. A node of v0.2 reports only Seq.
 type Health struct {
 	Version     string    `json:"version,omitempty"`            // release that the node runs
 	Seq         uint64    `json:"seq,omitempty"`                // seq of the last applied command

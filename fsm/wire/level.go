@@ -1,58 +1,58 @@
 package wire
 
 // A ledger's level determines which formats and rules are active in a region. The level is raised once every node
-// supports the next level. After a level has been released, its command kinds, fields and rules must not change. A new
-// feature must therefore use an unreleased level. The RELEASES file lists the released levels.
+// supports the next level. The command kinds, fields and rules of the last release's level, and of all lower ones, must
+// not change. All unreleased work shares the next level. The RELEASES file names each release's level.
 const (
-	Level1 = 1 // v0.1
-	Level2 = 2 // v0.2: PutConnectionRequest and later command kinds, just-in-time users, the audit log
-	// v0.3: ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
+	Level1 = 1 // a new ledger
+	Level2 = 2 // PutConnectionRequest and later command kinds, just-in-time users, the audit log
+	// ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
 	// refused sign-ins
 	Level3 = 3
-	Level4 = 4 // v0.4: teams, roles and group mappings
-	Level5 = 5 // v0.5: API keys and links, suspended organizations, backup records, the event feed, webhooks
-	// v0.6: audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
+	Level4 = 4 // teams, roles and group mappings
+	Level5 = 5 // API keys and links, suspended organizations, backup records, the event feed, webhooks
+	// audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
 	Level6 = 6
 
-	// v0.8: erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
+	// erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
 	Level7 = 7
-	Level8 = 8 // v0.9: reference IDs, attributes, brands, imports, token settings of applications
-	Level9 = 9 // v0.13: the creation time of a ledger, the running checksum and its markers
-	// v0.14: protected owners, complete erasure, unverified email addresses, copies of deleted organizations, API key
+	Level8 = 8 // reference IDs, attributes, brands, imports, token settings of applications
+	Level9 = 9 // the creation time of a ledger, the running checksum and its markers
+	// protected owners, complete erasure, unverified email addresses, copies of deleted organizations, API key
 	// creators
 	Level10 = 10
-	// v0.16: more settings of applications, token revocation, APIs, machine clients, session lineages, automatic activation
+	// more settings of applications, token revocation, APIs, machine clients, session lineages, automatic activation
 	// of connection requests, options of invitations
 	Level11 = 11
-	// v0.17: daily counts of activity; audit entries for restores, and more detail in the audit log and the sync log
+	// daily counts of activity; audit entries for restores, and more detail in the audit log and the sync log
 	Level12 = 12
-	Level13 = 13 // v0.18: SAML connections, groups from sign-ins
-	// v0.19: connection requests that keep the current SAML certificates; a full outbox drops from its middle; hashes of the
+	Level13 = 13 // SAML connections, groups from sign-ins
+	// connection requests that keep the current SAML certificates; a full outbox drops from its middle; hashes of the
 	// addresses of ended invitations
 	Level14 = 14
-	// v0.20: retired links and the evidence of links; connection requests that are bound to a connection; successors of
+	// retired links and the evidence of links; connection requests that are bound to a connection; successors of
 	// connections; more settings for SAML and for groups from sign-ins; absent group claims, and the overrides that they hold
 	Level15 = 15
-	// v0.22: marks of test copies; the limit on deleted users spares recent ones; connection requests whose audit rows were
+	// marks of test copies; the limit on deleted users spares recent ones; connection requests whose audit rows were
 	// evicted are outdated; aliases evict no former name of the same change
 	Level16 = 16
-	// v0.23: packed logs, with longer retention; expiry in idle organizations; separate and larger limits for events; room for history
+	// packed logs, with longer retention; expiry in idle organizations; separate and larger limits for events; room for history
 	// in archives; batched fetch times of identity providers, and no limit on the issuers in use; the end of quiet mode makes a snapshot
 	// due for webhooks
 	Level17 = 17
-	// v0.24: retired SCIM credentials, and the days on which an identity provider made requests; manual mappings to teams
+	// retired SCIM credentials, and the days on which an identity provider made requests; manual mappings to teams
 	// that are derived from groups; the end of quiet mode changes the versions of webhooks
 	Level18 = 18
-	// v0.25: grants without openid, and applications whose grants are bound to APIs; SCIM client secrets that expire and rotate;
+	// grants without openid, and applications whose grants are bound to APIs; SCIM client secrets that expire and rotate;
 	// legacy values of connections
 	Level19 = 19
-	Level20 = 20 // v0.27: directory sync with Google Workspace
-	// v0.29: confirmed invitations replace deactivated users by their primary address; the audit log tells an activation that
+	Level20 = 20 // directory sync with Google Workspace
+	// confirmed invitations replace deactivated users by their primary address; the audit log tells an activation that
 	// leaves the connection disabled from one that enables it; the Google sync keeps out renamed accounts, and takes no user
 	// name for a Google ID
 	Level21 = 21
-	// v0.30: an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
+	// an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
 	Level22 = 22
-	Level23 = 23 // v0.33: an erasure keeps a hash of each linked account
-	Level24 = 24 // v0.36: a removal keeps every linked Google account out
+	Level23 = 23 // an erasure keeps a hash of each linked account
+	Level24 = 24 // a removal keeps every linked Google account out
 )

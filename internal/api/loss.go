@@ -77,7 +77,7 @@ type LostThing struct {
 	Name    string     `json:"name,omitempty"`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
 	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the access. The state is \"restored\" if an owner restored the access, or \"returned\" if the user regained it in another way."`
-	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that were recorded before v0.6."`
+	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that v0.5 recorded."`
 	Actor   string     `json:"actor,omitempty" label:"by"`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
 	LossCause

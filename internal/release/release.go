@@ -20,8 +20,8 @@ var commit string
 //go:embed archive.txt
 var archived string
 
-// Version returns the version, such as "v0.3". For a development build it includes the commit, as in
-// "v0.3-dev+0123456789ab".
+// Version returns the version, such as "v0.42". For a development build it includes the commit, as in
+// "v0.42-dev+0123456789ab".
 func Version() string { return formatVersion(number, Commit()) }
 
 func formatVersion(number, commit string) string {

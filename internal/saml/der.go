@@ -40,7 +40,7 @@ func withPositiveSerial(der []byte) []byte {
 	return patched
 }
 
-// CheckSerialNumbers rejects certificates with a negative serial number. Releases before v0.20 cannot verify any signature of a
+// CheckSerialNumbers rejects certificates with a negative serial number. A node of v0.19 cannot verify any signature of a
 // connection that has one.
 func CheckSerialNumbers(certificates []string) error {
 	if slices.ContainsFunc(certificates, func(der string) bool { return string(withPositiveSerial([]byte(der))) != der }) {

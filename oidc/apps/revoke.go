@@ -50,7 +50,7 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 			&command.CloseSession{Hash: principal.Session.Hash})
 		return err
 	case seq == 0 && !principal.Session.AreTokensRevoked(application.ID, 0):
-		seq = view.Seq() // an access token from v0.15 or earlier has no seq, so revoke all of the application's tokens
+		seq = view.Seq() // an access token from v0.11 or earlier has no seq, so revoke all of the application's tokens
 	}
 	return s.revokeTokensUpTo(ctx, application, principal.Session, seq)
 }

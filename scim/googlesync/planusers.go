@@ -260,7 +260,7 @@ func (p *planner) hasGoogleID(user *directory.User) bool {
 // bring the leaver back. It waits while another account's user has the address, because the removal of that user releases it.
 func (p *planner) rememberExclusion(account *google.User) {
 	record, hasUser := p.o.GoogleAccount(account.ID), p.users[account.ID] != nil
-	if p.view.Level() < command.Level21 || record.Excluded || record.Managed && hasUser {
+	if record.Excluded || (record.Managed && hasUser) {
 		return
 	}
 	holder, isHeld := p.o.UserByName(directory.Fold(account.PrimaryEmail))

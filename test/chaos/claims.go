@@ -40,9 +40,6 @@ func (f *signInFixture) checkAllClaims(ctx context.Context) error {
 			continue
 		}
 		for _, u := range f.users {
-			if u.session == nil {
-				continue
-			}
 			var err error
 			for deadline := time.Now().Add(catchUpTimeout); ; time.Sleep(20 * time.Millisecond) {
 				if err = f.checkClaims(ctx, node, u); err == nil || time.Now().After(deadline) || ctx.Err() != nil {
@@ -72,9 +69,6 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 		return fmt.Errorf("the proxy got role %q and teams %q, want %q and %q", role, teams, want.Role, strings.Join(ids, ","))
 	}
 	f.verified++
-	if f.application.ID == "" {
-		return nil
-	}
 	got, err := f.fetchIDTokenClaims(ctx, node, u)
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ type group struct {
 type testUser struct {
 	email, id string
 	role      string
-	session   *http.Cookie // nil until the user has signed in
+	session   *http.Cookie
 }
 
 const (
@@ -148,7 +148,7 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 		}, nil),
 	)
 	ivy.id = invited.ID
-	return errors.Join(err, f.signInAll(ctx))
+	return errors.Join(err, f.registerApplication(ctx), f.signInAll(ctx))
 }
 
 func (f *signInFixture) callAdminAPI(ctx context.Context, method, path string, body, result any) error {
@@ -173,33 +173,24 @@ func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body 
 	}
 }
 
-// signInAll registers the application if necessary, and signs in every user who has no session yet. It skips features
-// that the release does not support. In v0.1, there are no applications and the root user cannot sign in.
-func (f *signInFixture) signInAll(ctx context.Context) error {
-	if f.application.ID == "" {
-		body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
-		switch err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body, &f.application); {
-		case err == nil:
-			// v0.2 tries to create the key only once per minute, which can exceed one wait.
-			if err = f.region.AwaitSigningKeys(ctx); err != nil {
-				err = f.region.AwaitSigningKeys(ctx)
-			}
-			if err != nil {
-				return err
-			}
-		case !isNotFound(err):
-			return err
-		}
+// registerApplication registers the application that receives the users' claims.
+func (f *signInFixture) registerApplication(ctx context.Context) error {
+	body := map[string]any{"name": "Ears", "redirect_uris": []string{callbackURL}}
+	if err := f.region.CallAdmin(ctx, f.region.Nodes[0], http.MethodPost, "/applications", body, &f.application); err != nil {
+		return err
 	}
+	if f.region.AwaitSigningKeys(ctx) == nil {
+		return nil
+	}
+	return f.region.AwaitSigningKeys(ctx) // v0.2 tries to create the key only once per minute, which can exceed one wait.
+}
+
+// signInAll signs in every user.
+func (f *signInFixture) signInAll(ctx context.Context) error {
 	for _, u := range f.users {
-		if u.session != nil {
-			continue
-		}
 		browser := oidctest.NewBrowser(nil)
 		if u.role == "owner" {
-			if err := f.signInAsRoot(ctx, browser, u.email); isNotFound(err) {
-				continue
-			} else if err != nil {
+			if err := f.signInAsRoot(ctx, browser, u.email); err != nil {
 				return fmt.Errorf("sign in %s: %w", u.email, err)
 			}
 		} else if _, _, err := browser.SignIn(ctx, f.login, u.email, clientSecret); err != nil {
@@ -218,9 +209,6 @@ func (f *signInFixture) signInAll(ctx context.Context) error {
 	}
 	return nil
 }
-
-// isNotFound reports whether err is a 404 response, which means that the release does not have the endpoint yet.
-func isNotFound(err error) bool { return err != nil && strings.Contains(err.Error(), "status 404") }
 
 var (
 	enrollmentLinkPattern = regexp.MustCompile(`(?m)^ +(http://\S+/login/setup/\S+?)\s*$`)
@@ -301,7 +289,7 @@ func (f *signInFixture) changeGroups(ctx context.Context) error {
 		patch(changed, operation))
 }
 
-// expectedClaims returns the claims that v0.2 and v0.3 issue for a user. Each group is a team, and only the root user
+// expectedClaims returns the claims that v0.2 issues for a user. Each group is a team, and only the root user
 // is an owner.
 func (f *signInFixture) expectedClaims(u *testUser) claims {
 	c := claims{Role: u.role, Teams: []teamClaim{}}

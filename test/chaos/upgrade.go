@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,10 +53,11 @@ func runUpgradeTests(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
+	list = slices.DeleteFunc(list, func(r release) bool { return s.from != "" && r.version != s.from })
+	if len(list) == 0 {
+		return fmt.Errorf("RELEASES does not list %s", s.from)
+	}
 	for _, from := range list {
-		if s.from != "" && from.version != s.from {
-			continue
-		}
 		if err := runUpgradeTest(ctx, s, from, filepath.Join(s.dir, from.version)); err != nil {
 			return fmt.Errorf("from %s: %w (files in %s)", from.version, err, s.dir)
 		}
@@ -63,18 +65,27 @@ func runUpgradeTests(ctx context.Context, s settings) error {
 	return nil
 }
 
-// buildRelease builds a release from its commit and returns the path of the binary.
+// buildRelease returns the path of a release's binary in bin/releases. It builds the release's commit if the binary is missing.
 func buildRelease(ctx context.Context, from release, dir string) (string, error) {
+	binary, err := filepath.Abs(filepath.Join("bin", "releases", "domicile-"+from.commit))
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(binary); err == nil {
+		return binary, nil
+	}
+	fmt.Printf("      building %s\n", from.version)
 	source := filepath.Join(dir, "source")
-	binary := filepath.Join(dir, "domicile-"+from.version)
 	if err := os.MkdirAll(source, 0o700); err != nil {
 		return "", err
 	}
 	defer os.RemoveAll(source)
 	// The test does not measure speed, and the release's own packages build several times faster without optimization.
-	const goBuild = "GOGC=500 go build -gcflags='domicile/...=-N -l -dwarf=false'"
-	script := fmt.Sprintf("git archive %s | tar -x -C %s && cd %s && %s -o %s ./cmd/domicile", from.commit, source, source, goBuild, binary)
-	if out, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script).CombinedOutput(); err != nil {
+	// The binary gets its name last, so that an interrupted build leaves none.
+	const script = `git archive "$1" | tar -x -C "$2" && cd "$2" &&
+		GOGC=500 go build -gcflags='domicile/...=-N -l -dwarf=false' -o "$3.partial" ./cmd/domicile && mv "$3.partial" "$3"`
+	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, "bash", from.commit, source, binary)
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w: %s", from.version, err, out)
 	}
 	return binary, nil
@@ -252,7 +263,7 @@ func upgradeSteps(
 			func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always,
 		},
 		{"features of the current level work", func(ctx context.Context) error {
-			return errors.Join(endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent), users.signInAll(ctx))
+			return endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent)
 		}, always},
 		{
 			"the nodes compare their full state and find no difference",

@@ -58,7 +58,7 @@ func newConnectionListCommand(res resource[api.Connection]) *cobra.Command {
 	list := api.Do.ListConnections.Spec
 	return newOperationCommand("list", list, "", func(cmd *cobra.Command, args []string, _ any) error {
 		err := res.printList(cmd, list, args, url.Values{"usage": {"true"}}, 0)
-		if errorStatus(err) == http.StatusBadRequest { // A node before v0.25 rejects the parameter.
+		if errorStatus(err) == http.StatusBadRequest { // A node of v0.19 or earlier rejects the parameter.
 			return res.printList(cmd, list, args, nil, 0)
 		}
 		return err

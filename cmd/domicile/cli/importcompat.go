@@ -12,15 +12,15 @@ import (
 	"domicile/internal/api"
 )
 
-// newImportField matches the import fields that v0.13 nodes reject.
+// newImportField matches the import fields that v0.11 nodes reject.
 var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provider_pending|keep_attributes)$`)
 
-// checkedIDField matches the import fields that nodes before v0.31 reject.
+// checkedIDField matches the import fields that v0.19 nodes reject.
 var checkedIDField = regexp.MustCompile(`\.(external_ids|skipped_accounts)$`)
 
 // uncheckedIDsFinding is only a warning, because such files have always worked with older nodes.
 var uncheckedIDsFinding = importfile.Finding{
-	Source: importfile.Source{Location: "region", Description: "a node before v0.31"},
+	Source: importfile.Source{Location: "region", Description: "a node of v0.19 or earlier"},
 	Reason: "subjects and external IDs were not checked, so a leaver's row can grant access; upgrade all nodes before you import, or check the imported users and roles",
 }
 
@@ -41,7 +41,7 @@ func withoutCheckedIDs(part api.ImportPart) api.ImportPart {
 	return part
 }
 
-// postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.13 does not support. It
+// postWithoutUnsupportedFields sends one part of the import, omitting the fields that v0.11 does not support. It
 // rejects a row if omitting those fields would grant more access than intended.
 func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.ImportOutcomes, error) {
 	if part.Organization.IgnoreNames {
@@ -54,7 +54,7 @@ func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.Impor
 	part.People = nil
 	for _, person := range people {
 		if upgradeRequiredReason(person) == "" {
-			// It is safe to drop EmailUnverified, because a region with a v0.13 node has no unverified email addresses
+			// It is safe to drop EmailUnverified, because a region with a v0.11 node has no unverified email addresses
 			// to update.
 			person.EmailUnverified, person.KeepAttributes = nil, false
 			part.People = append(part.People, person)
@@ -72,7 +72,7 @@ func (r *importRun) postWithoutUnsupportedFields(part api.ImportPart) (api.Impor
 	return out, nil
 }
 
-// upgradeRequiredReason returns the reason why v0.13 cannot import a user safely, or "" if it can.
+// upgradeRequiredReason returns the reason why v0.11 cannot import a user safely, or "" if it can.
 func upgradeRequiredReason(person api.ImportPerson) string {
 	switch {
 	case person.EmailUnverified != nil && *person.EmailUnverified:

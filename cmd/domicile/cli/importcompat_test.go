@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// withOldNode returns a shell behind a proxy that behaves like a v0.13 node: it rejects requests with fields that v0.13
+// withOldNode returns a shell behind a proxy that behaves like a v0.11 node: it rejects requests with fields that v0.11
 // does not know.
 func (s *shell) withOldNode() *shell {
 	region, _ := url.Parse(s.url)

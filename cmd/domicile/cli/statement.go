@@ -70,7 +70,7 @@ func newAuditVerifyCommand(t *target) *cobra.Command {
 					[]string{"of these younger than a year", fmt.Sprint(pruned.Recent)})
 				if pruned.Recent > 0 && result.Organization != "" {
 					cmd.PrintErrln("Rows younger than a year were pruned. This is expected only if the log reached its size limit,\n" +
-						"the operator lowered audit_days, or the region ran v0.22 or earlier.")
+						"the operator lowered audit_days, or the region ran v0.19 or earlier.")
 				}
 			}
 			return t.print(cmd.OutOrStdout(), result, table{rows: rows})

@@ -56,7 +56,7 @@ var metricNotes = map[string]string{
 	"domicile_scim_rejected_credentials_total": "`retired` is a [former credential](directory-sync.md#when-sync-stops). " +
 		"`unknown` is any other invalid one, which anybody can send.",
 	"domicile_signin_refusals_recorded_total": "Refusals are folded if there are many. " +
-		"They are dropped if too many were queued, the organization was deleted, or the data is at level 1.",
+		"They are dropped if too many were queued, the organization was deleted, or a new region was still waiting for all of its nodes.",
 }
 
 // typesWithoutSeries has the types of the gauges and histograms that may have no series on a new node. A registry reveals a

@@ -17,15 +17,13 @@ import (
 	"domicile/internal/textfile"
 )
 
-// examples has the start of the SHA-256 hash of every example configuration that a package has installed. An upgrade
-// keeps the example of the first installation.
+// examples has the start of the SHA-256 hash of every example configuration that a released package has installed, and
+// of the current one. An upgrade keeps the example of the first installation.
 var examples = []string{
-	"28c803999b9e5c4e", "57bd1a3b1720ff32", "6501a442342d8089", "f743c5b085823361", "eb7dfa43acbfcb74", // v0.3 to v0.7
-	"d6ab4a9b166e0422", "696d082c5d8db5c6", "1bebd9bee8e75d54", "cb90fed3ec0196f8", // v0.8 to v0.15
-	"49b716e70880b89a", // v0.16 to v0.20
-	"d7aab7a1e3de4783", // v0.21 and v0.22
-	"911e70c03a808a62", // v0.23 to v0.27
-	"04826f59d4d59ac1", // since v0.28
+	"6501a442342d8089", // v0.5
+	"696d082c5d8db5c6", // v0.11
+	"49b716e70880b89a", // v0.19
+	"04826f59d4d59ac1", // v0.41
 }
 
 func hashExample(content []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(content)) }

@@ -55,7 +55,7 @@ spec:
               help=$(/usr/bin/domicile serve --help) || exit
               case $help in
                 *--check-config*) exec /usr/bin/domicile serve --check-config --config /etc/domicile/domicile.yaml ;;
-                *) echo "not checked: images before v0.13 support only check: files" ;;
+                *) echo "not checked: images up to v0.11 support only check: files" ;;
               esac
           env:
             - {name: NODE, value: {{ .Release.Name }}-0}

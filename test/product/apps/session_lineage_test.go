@@ -239,7 +239,7 @@ func TestReauthentication_findsSessionWithoutCookieInFormPost(t *testing.T) {
 	wiki.wantAccess(false)
 }
 
-// In v0.15, a form post leaves the previous session open, so other applications stay signed in.
+// In v0.11, a form post leaves the previous session open, so other applications stay signed in.
 func TestReauthentication_withFormPostKeepsApplicationsDuringUpgrade(t *testing.T) {
 	env := newLineageEnv(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level10), false))
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
