@@ -116,6 +116,8 @@ func isTestPackage(pkg string) bool {
 
 const developmentMode = "cmd/domicile/dev"
 
+var commandLinePackages = []string{"cmd/domicile", "cmd/domicile/cli"}
+
 // libraries lists the packages that may use each library, and the reason for the restriction. Tests and test packages
 // may use any library.
 var libraries = []struct {
@@ -154,8 +156,8 @@ var libraries = []struct {
 		"go.opentelemetry.io/otel/exporters", []string{"internal/telemetry"},
 		"any package may use the OTel API, but only telemetry may use the SDK",
 	},
-	{"github.com/spf13/cobra", []string{"cmd", "cmd/..."}, "only cmd parses command lines"},
-	{"gopkg.in/yaml.v3", []string{"cmd/...", "cmd/domicile/node/config"}, "only cmd parses configuration files"},
+	{"github.com/spf13/cobra", commandLinePackages, "only cmd parses command lines"},
+	{"gopkg.in/yaml.v3", append([]string{"cmd/domicile/node/config", "cmd/domicile/setup"}, commandLinePackages...), "only cmd parses configuration files"},
 	{"github.com/emersion/go-smtp", []string{developmentMode, "mail"}, "only one package sends email"},
 	{"github.com/tidwall/btree", []string{"fsm/tree"}, "the in-memory data structure is private to one package"},
 	{"github.com/chromedp/chromedp", nil, "browsers are for black-box tests"},

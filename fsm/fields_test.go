@@ -118,6 +118,27 @@ func TestUserCommands_carryEveryField(t *testing.T) {
 	}
 }
 
+// These commands accept only an active user whom SCIM does not manage, with one address.
+func TestUserCommands_carryEveryFieldThroughARename(t *testing.T) {
+	for name, rename := range map[string]func(*ledger, *directory.User) command.Payload{
+		"MoveUser": func(_ *ledger, user *directory.User) command.Payload { return fillFrom(new(command.MoveUser), user) },
+		"OpenSession": func(l *ledger, user *directory.User) command.Payload {
+			signIn := l.signInCommand(0, 0)
+			signIn.Link.Profile = fillFrom(new(command.UserFields), user)
+			return signIn
+		},
+	} {
+		l, want := newLedgerAtMaxLevel(t), newFilledRecord[directory.User](t)
+		want.ID, want.Source, want.Emails = userID(0), directory.SourceJIT, []string{"ann@acme.example"}
+		want.EmailUnverified = name == "MoveUser" // Such a user does not follow sign-ins.
+		l.mustApply("acme", fillFrom(new(command.CreateUser), want))
+		*want = *l.storedUser(want.ID)
+		changeField(t, reflect.ValueOf(want).Elem(), "UserName")
+		l.mustApply("acme", rename(l, want))
+		assertSameFields(t, name, l.storedUser(want.ID), want, "Modified", "Version")
+	}
+}
+
 func TestGroupCommands_carryEveryField(t *testing.T) {
 	for _, name := range fieldNames[command.GroupFields]() {
 		// A group that replaces a deleted one also has Former.
@@ -144,18 +165,27 @@ func TestSnapshot_keepsEveryFieldOfUsersAndGroups(t *testing.T) {
 	group.ID, group.Number, group.Version = "group", o.NextNumber(), 1
 	o.PutUser(nil, new(*user))
 	o.PutGroup(nil, group) // PutGroup derives Team.
+	deleted := *group
+	deleted.ID, deleted.Former, deleted.Number = "deleted", "origin", o.NextNumber()
+	o.PutFormerGroup(&directory.FormerGroup{Group: deleted, Deleted: l.now}, l.now, func(*directory.FormerGroup) bool { return true })
 	l.mustApply("acme", createUserCommand(0))
 
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	assertSameFields(t, "a snapshot", l.storedUser(user.ID), user)
 	assertSameFields(t, "a snapshot", l.storedGroup(group.ID), group)
+	former, ok := l.organization("acme").FormerGroup(group.ExternalID, l.now)
+	if !ok {
+		t.Fatal("the deleted group is missing")
+	}
+	assertSameFields(t, "the record of a deleted group", &former.Group, &deleted, "Attributes", "Modified", "Version", "Connection")
 }
 
-// The feed keeps earlier versions of a user in a format of its own, and the ends of sessions in a packed log.
+// The feed keeps earlier versions of a user in a format of its own. No packed log holds a whole user, but that of
+// the ends of sessions has the user's IDs.
 func TestLogs_keepEveryFieldOfAUser(t *testing.T) {
 	l, user := newLedgerAtMaxLevel(t), newFilledRecord[directory.User](t)
 	user.ID = userID(0)
-	l.mustApply("acme", fillFrom(new(command.CreateUser), user))
+	l.mustApply("acme", fillFrom(&command.CreateUser{Invitation: command.Invitation{ReferenceID: "42"}}, user))
 	user = l.storedUser(user.ID)
 	l.mustApply("acme", l.signInCommand(0, 0))
 	l.mustApply("acme", &command.DeleteUser{ID: user.ID})
@@ -163,9 +193,12 @@ func TestLogs_keepEveryFieldOfAUser(t *testing.T) {
 		return slices.Collect(l.organization("acme").Feed().After(directory.EventPosition{}))
 	}
 	before := readFeed()
+	endsSession := func(row *directory.EventRow) bool {
+		return row.Kind == directory.SessionEnded && row.Name == string(user.ID) && row.Reference == "42"
+	}
 	if !slices.ContainsFunc(before, func(row *directory.EventRow) bool { return row.User == user }) ||
-		!slices.ContainsFunc(before, func(row *directory.EventRow) bool { return row.Kind == directory.SessionEnded }) {
-		t.Fatal("the feed lacks the user or the end of the session")
+		!slices.ContainsFunc(before, endsSession) {
+		t.Fatal("the feed lacks the user, or the end of the session with the user's IDs")
 	}
 
 	l.fsm = cloneViaSnapshot(t, l.fsm)
@@ -174,6 +207,7 @@ func TestLogs_keepEveryFieldOfAUser(t *testing.T) {
 		t.Fatalf("the feed has %d rows, want %d", len(after), len(before))
 	}
 	for i, row := range before {
+		assertSameFields(t, "the feed", after[i], row, "User")
 		if row.User != nil {
 			assertSameFields(t, "the feed", after[i].User, row.User)
 		}

@@ -107,8 +107,8 @@ func (o *Organization) OtherGoogleIDOf(user *directory.User) string {
 	return links[i].Subject
 }
 
-// DisputedGoogleLinkOf is like OtherGoogleIDOf, but returns "" if a run has taken the user over in spite of the link. Runs before
-// v0.36 did not record that, but gave the user the address of the externalId's account. That address is case-folded, and may be empty.
+// DisputedGoogleLinkOf is like OtherGoogleIDOf, but returns "" if a run has taken the user over in spite of the link. Without a
+// mark, having the address of the externalId's account counts as a takeover. That address is case-folded, and may be empty.
 func (o *Organization) DisputedGoogleLinkOf(user *directory.User, address string) string {
 	other := o.OtherGoogleIDOf(user)
 	if other == "" || !o.IsSyncedFromGoogle(user.ExternalID) || o.IsGoogleTakeoverBarred(user) {

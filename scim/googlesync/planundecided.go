@@ -13,8 +13,8 @@ type undecidedUser struct {
 	linkedID string
 }
 
-// isUndecided reports whether an owner must choose between a user's externalId and link. A restore and a takeover before v0.36
-// look alike. The link wins if it shows that the user was restored after a deletion, or if the user has the address of that account,
+// isUndecided reports whether an owner must choose between a user's externalId and link. The link
+// wins if it shows that the user was restored after a deletion, or if the user has the address of that account,
 // and nobody has kept the account out.
 func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
 	switch {

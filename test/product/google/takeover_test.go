@@ -28,7 +28,7 @@ func (w *workspace) markManaged(account string) {
 	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(id(account)).Key}}})
 }
 
-// takeOverWithoutMark gives Gil's user to the account "new" as runs before v0.36 did, which recorded no takeover.
+// takeOverWithoutMark gives Gil's user to the account "new" without recording the takeover.
 func (w *workspace) takeOverWithoutMark() {
 	w.replaceUser("user-gil", "new", address("new"), true)
 	w.markManaged("new")
