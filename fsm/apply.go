@@ -175,6 +175,16 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindRequestGoogleRun: orgHandler(requestGoogleRun),
 	command.KindBeginGoogleRun:   orgHandler(beginGoogleRun),
 	command.KindReportGoogleRun:  orgHandler(reportGoogleRun),
+
+	command.KindBlockUser:     orgHandler(blockUser),
+	command.KindConfirmUser:   orgHandler(confirmUser),
+	command.KindHoldSignIn:    orgHandler(holdSignIn),
+	command.KindDeclineHold:   orgHandler(declineHold),
+	command.KindAllowAccount:  orgHandler(allowAccount),
+	command.KindLinkAccount:   orgHandler(linkAccount),
+	command.KindRemindHolds:   orgHandler(remindHolds),
+	command.KindAllowTakeover: orgHandler(allowTakeover),
+	command.KindNoteNewIDs:    orgHandler(noteNewIDs),
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.

@@ -27,6 +27,12 @@ func (tx *txn) auditManual(event, subject, detail string, changes ...directory.A
 	}
 }
 
+// flushAuditRow writes the pending audit row, so that the command can record another.
+func (tx *txn) flushAuditRow() {
+	tx.writeAuditRow()
+	tx.auditRow = nil
+}
+
 func (tx *txn) shouldAuditManual() bool {
 	return tx.state.Level() >= command.Level6 && !directory.IsProviderActor(tx.actor)
 }

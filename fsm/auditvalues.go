@@ -173,7 +173,7 @@ func userAuditValues(u *directory.User) []auditValue {
 		stringValue("user_name", u.UserName),
 		stringValue("display_name", u.DisplayName),
 		listValue("emails", u.Emails),
-		boolValue("active", u.Active),
+		boolValue("active", u.IsActiveAtSource()),
 	}
 }
 

@@ -31,7 +31,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	// A leaver must stay out after a rename at Google, and after their user is gone. Later removals have been recorded as they happened.
 	if state.GoogleAccounts.Count(o) == 0 {
 		for user := range o.AllUsers() {
-			if !user.Active && tx.state.Level() >= command.Level21 {
+			if !user.IsActiveAtSource() && tx.state.Level() >= command.Level21 {
 				tx.state.ExcludeFromGoogleSync(o, user)
 			}
 		}
@@ -201,7 +201,7 @@ func (tx *txn) noteRemovalForGoogle(o *state.Organization, user *directory.User,
 		return
 	}
 	tx.state.ReleaseGoogleAddress(o, user)
-	if account := o.GoogleAccount(externalID); user.Active && account.Excluded {
+	if account := o.GoogleAccount(externalID); user.IsActiveAtSource() && account.Excluded {
 		account.Excluded = false
 		state.GoogleAccounts.Put(o, &account)
 	}

@@ -27,7 +27,7 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 		return findInvitedUsers(o, c.UserNameKey, addresses), nil
 	case directory.SourceInvited:
 		holder, replaces := o.UserByName(c.UserNameKey)
-		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.Active
+		replaces = replaces && holder.Source == directory.SourceSCIM && !holder.IsActiveAtSource()
 		if action := tx.findRecentDeprovisioning(o, c.UserNameKey); !c.Confirmed && (replaces || action != "") {
 			return nil, directory.Errorf(directory.KindConflict, "confirm",
 				"the identity provider recently %s this user, so an owner must send and confirm the new invitation",
@@ -49,7 +49,7 @@ func findLeaverByAddress(o *state.Organization, address string) (leaver *directo
 	for user := range o.UsersByEmail(address) {
 		switch {
 		case user.Email() != address || user.EmailUnverified:
-		case user.Active:
+		case user.IsActiveAtSource():
 			return nil, false // The address is shared, and a leaver's record is what keeps them from signing in as this user.
 		case user.Source == directory.SourceSCIM && (leaver == nil || user.Number > leaver.Number):
 			leaver = user
@@ -74,7 +74,7 @@ func findInvitedUsers(o *state.Organization, name string, addresses []string) []
 func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) string {
 	since := tx.now - directory.ReinviteConfirmationPeriod
 	for user := range o.UsersByEmail(address) {
-		if user.Source == directory.SourceSCIM && !user.Active && user.Modified > since {
+		if user.Source == directory.SourceSCIM && !user.IsActiveAtSource() && user.Modified > since {
 			return "deactivated"
 		}
 	}

@@ -38,6 +38,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 	user := *deleted.User
 	user.Modified, user.Version = tx.now, tx.seq
 	state.DeletedUsers.Delete(o, deleted)
+	tx.restrict(o, nil, &user)
 	o.PutUser(nil, &user)
 	for _, number := range deleted.Groups {
 		if group, ok := o.GroupByNumber(number); ok && o.CanRejoin(group, user.Number) {
@@ -135,7 +136,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 			tx.dropUnverifiedLinks(o, user)
 			next.EmailUnverified = false
 		}
-		if user.Source == directory.SourceSCIM && !user.Active { // From now on, an owner decides whether the user returns.
+		if user.Source == directory.SourceSCIM && !user.IsActiveAtSource() { // From now on, an owner decides whether the user returns.
 			tx.state.ExcludeFromGoogleSync(o, user)
 		}
 		o.PutUser(user, &next)

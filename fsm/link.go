@@ -135,12 +135,12 @@ func (tx *txn) canFollow(o *state.Organization, user *directory.User, profile *c
 func (tx *txn) followProvider(o *state.Organization, old *directory.User, profile *command.UserFields) *directory.User {
 	next := newUserRecord(tx, old.ID, profile)
 	next.Source, next.Number, next.Created = old.Source, old.Number, old.Created
+	tx.restrict(o, old, next)
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
 	tx.audit("user.changed", string(old.ID), "at a sign-in", auditDiff(tx, old, next, userAuditValues)...)
 	// The same sign-in may write a second row, for the signing algorithm.
-	tx.writeAuditRow()
-	tx.auditRow = nil
+	tx.flushAuditRow()
 	return next
 }
 
@@ -208,9 +208,16 @@ func (tx *txn) unlink(o *state.Organization, user *directory.User, current, reti
 			changed = true
 		}
 	}
-	// The protection of owners looks at one user, so an owner takes precedence.
-	if changed && (tx.signInUser == nil || o.OwnerStatus(user.ID, tx.now).Owner) {
-		tx.signInUser = user
+	if changed {
+		tx.noteSignInUser(o, user)
 	}
 	return changed
+}
+
+// noteSignInUser records that a user's account is being changed. The protection of owners looks at one user, so an owner takes
+// precedence.
+func (tx *txn) noteSignInUser(o *state.Organization, user *directory.User) {
+	if tx.signInUser == nil || o.OwnerStatus(user.ID, tx.now).Owner {
+		tx.signInUser = user
+	}
 }

@@ -33,13 +33,17 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	if o.IsLockedOut(user, tx.now) {
 		return command.Result{}, suspendedError()
 	}
+	if isAccountRefused(o, cmd) {
+		return command.Result{}, directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
+	}
 	if refusal := checkSignInGroups(o, user, cmd); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if refusal := tx.checkSignInLink(o, connection, user, cmd); refusal != nil {
 		return command.Result{}, refusal
 	}
-	row := directory.SignIn{Measures: cmd.Measures, Linked: tx.applySignInLink(o, cmd)}
+	row := directory.SignIn{Measures: cmd.Measures, Rule: cmd.Rule, Linked: tx.applySignInLink(o, cmd)}
+	settleHold(o, cmd.Connection, cmd.Subject)
 	if row.Linked {
 		row.Evidence = cmd.Link.Evidence
 	}
@@ -64,6 +68,18 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	}
 	tx.logSignIn(o, tx.createSession(o, user, session, cmd.Previous), row)
 	return tx.resultForChange(tx.now), nil
+}
+
+// isAccountRefused catches a refusal that an owner made after the service had decided the sign-in.
+func isAccountRefused(o *state.Organization, cmd *command.OpenSession) bool {
+	if o.RefusedAccountCount() == 0 {
+		return false
+	}
+	account := &cmd.Link.Account
+	if link, ok := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject); ok && !account.Recorded {
+		account = &link.Account
+	}
+	return o.IsAccountRefused(directory.RefusedAccountID(cmd.Issuer, cmd.Subject, account))
 }
 
 // suspendedError returns the refusal for a sign-in to a suspended organization. Services recognize this error by its
@@ -119,6 +135,7 @@ func (tx *txn) createSession(
 	}
 	state.Sessions.Put(o, &session)
 	tx.state.DropInvitation(o, user.ID)
+	o.EndAbsence(user.ID)
 	return &session
 }
 

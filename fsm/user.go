@@ -20,6 +20,9 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	if refusal := tx.checkImportConflicts(o, c); refusal != nil {
 		return command.Result{}, refusal
 	}
+	if refusal := tx.checkJustInTimeDuplicates(o, c); refusal != nil {
+		return command.Result{}, refusal
+	}
 	replaced, refusal := tx.findReplacedUsers(o, c)
 	if refusal != nil {
 		return command.Result{}, refusal
@@ -46,6 +49,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	for _, old := range replaced {
 		tx.supersedeUser(o, old, user)
 	}
+	tx.restrict(o, nil, user)
 	o.PutUser(nil, user)
 	if c.ReferenceID != "" {
 		o.PutReference(directory.Reference{
@@ -125,6 +129,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		markLinksVerified(o, u.ID)
 	}
 	next.EmailUnverified = !u.VerifyEmail && isEmailUnverified(o, old, next.Email())
+	tx.restrict(o, old, next)
 	if equalUsers(old, next) && !adopted {
 		tx.subject = userSyncSubject(old, u.Attributes)
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
@@ -136,9 +141,11 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous email address may belong to someone else
 	}
 	if old.Active && !next.Active {
+		tx.state.DeleteSessionsOf(o, old.Number, nil)
+	}
+	if old.IsActiveAtSource() && !next.IsActiveAtSource() {
 		tx.deactivatedUser = true
 		tx.noteRemovalForGoogle(o, old, next.ExternalID)
-		tx.state.DeleteSessionsOf(o, old.Number, nil)
 		if !u.KeepInvitations {
 			tx.cancelInvitations(o, old)
 		}
@@ -168,6 +175,7 @@ func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (comma
 		return command.Result{}, refusal
 	}
 	next.EmailUnverified = isEmailUnverified(o, old, next.Email())
+	tx.restrict(o, old, next)
 	o.PutUser(old, next)
 	tx.releaseFormerNames(o, old)
 	tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous email address may belong to someone else
@@ -245,6 +253,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase bool) {
 	groups := slices.Collect(o.GroupsOf(user.Number))
 	touchParentGroups(tx, o, user.Number)
+	recordQuestionForFeed(o, user, nil, directory.HoldSettled)
 	tx.state.DeleteUser(o, user)
 	tx.releaseFormerNames(o, user)
 	if erase {
@@ -282,7 +291,8 @@ func newUserRecord(tx *txn, id directory.ResourceID, f *command.UserFields) *dir
 }
 
 func equalUsers(a, b *directory.User) bool {
-	return a.Active == b.Active && a.UserName == b.UserName && a.UserNameKey == b.UserNameKey &&
+	return a.Active == b.Active && a.Restrictions == b.Restrictions &&
+		a.UserName == b.UserName && a.UserNameKey == b.UserNameKey &&
 		a.ExternalID == b.ExternalID && a.DisplayName == b.DisplayName && a.Attributes == b.Attributes &&
 		slices.Equal(a.Emails, b.Emails) && a.EmailUnverified == b.EmailUnverified
 }

@@ -13,9 +13,12 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		ID: p.ID, Organization: tx.organizationID, WebhookFields: p.WebhookFields, Secret: p.Secret, Previous: p.Previous,
 		Actor: tx.actor, Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
-	newest := directory.ConnectionRequestSubmittedEvent
-	if tx.state.Level() < command.Level11 {
+	newest := directory.HoldResolved
+	switch level := tx.state.Level(); {
+	case level < command.Level11:
 		newest = directory.OrganizationMoved
+	case level < command.Level25:
+		newest = directory.ConnectionRequestSubmittedEvent
 	}
 	if refusal := asRefusal(next.ValidateWithEventsUpTo(newest)); refusal != nil {
 		return command.Result{}, refusal

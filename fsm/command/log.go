@@ -94,6 +94,9 @@ func (r *RecordRefusals) fields(f wire.Fields) {
 		wire.Text(f, &row.Email)
 		wire.Text(f, &row.Agent)
 		wire.Text(f, &row.Address)
-		f.Later(wire.Level3, func(f wire.Fields) { wire.Text(f, &row.Measures) })
+		f.Later(wire.Level3, func(f wire.Fields) {
+			wire.Text(f, &row.Measures)
+			f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &row.Rule) })
+		})
 	})
 }

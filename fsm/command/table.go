@@ -34,10 +34,11 @@ const (
 	Level22 = wire.Level22
 	Level23 = wire.Level23
 	Level24 = wire.Level24
+	Level25 = wire.Level25
 )
 
 // MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level24
+const MaxLevel = Level25
 
 // kindInfo describes a command kind.
 type kindInfo struct {
@@ -197,6 +198,16 @@ var table = [...]kindInfo{
 	KindRequestGoogleRun: {"request_google_run", wire.Level20, neverRevokes, newPayload[RequestGoogleRun]},
 	KindBeginGoogleRun:   {"begin_google_run", wire.Level20, neverRevokes, newPayload[BeginGoogleRun]},
 	KindReportGoogleRun:  {"report_google_run", wire.Level20, neverRevokes, newPayload[ReportGoogleRun]},
+
+	KindBlockUser:     {"block_user", wire.Level25, alwaysRevokes, newPayload[BlockUser]},
+	KindConfirmUser:   {"confirm_user", wire.Level25, neverRevokes, newPayload[ConfirmUser]},
+	KindHoldSignIn:    {"hold_sign_in", wire.Level25, neverRevokes, newPayload[HoldSignIn]},
+	KindDeclineHold:   {"decline_hold", wire.Level25, alwaysRevokes, newPayload[DeclineHold]},
+	KindAllowAccount:  {"allow_account", wire.Level25, neverRevokes, newPayload[AllowAccount]},
+	KindLinkAccount:   {"link_account", wire.Level25, alwaysRevokes, newPayload[LinkAccount]},
+	KindRemindHolds:   {"remind_holds", wire.Level25, neverRevokes, newPayload[RemindHolds]},
+	KindAllowTakeover: {"allow_takeover", wire.Level25, neverRevokes, newPayload[AllowTakeover]},
+	KindNoteNewIDs:    {"note_new_ids", wire.Level25, neverRevokes, newPayload[NoteNewIDs]},
 }
 
 // AllKinds returns all known kinds.

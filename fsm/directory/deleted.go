@@ -72,6 +72,9 @@ type Tombstone struct {
 	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users
 	Safeguards
 	Original bool // whether this was a real organization rather than a test copy
+
+	Blocks          []Block
+	RefusedAccounts []string // see RefusedAccountID
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

@@ -40,6 +40,9 @@ const (
 	OrganizationMoved EventKind = 27
 
 	ConnectionRequestSubmittedEvent EventKind = 28 // emitted from level 11 on
+
+	HoldCreated  EventKind = 29 // the owners are asked whose account or record it is
+	HoldResolved EventKind = 30
 )
 
 var eventNames = [...]string{
@@ -72,6 +75,9 @@ var eventNames = [...]string{
 	OrganizationMoved:   "organization.moved",
 
 	ConnectionRequestSubmittedEvent: "connection_request.submitted",
+
+	HoldCreated:  "held_sign_in.created",
+	HoldResolved: "held_sign_in.resolved",
 }
 
 // String returns the event type as applications see it.
@@ -136,6 +142,7 @@ type EventRow struct {
 	//   - for SessionEnded, the user ID
 	//   - for a connection or connection request, its issuer
 	//   - for a move, the new URL
+	//   - for a held sign-in, its HoldCause or its HoldOutcome
 	Name      string
 	User      *User    // the user at the time of the event; nil if the row is not about a user or the user was erased
 	Phone     *Phone   // phone numbers that the user entered or confirmed, if any

@@ -12,6 +12,8 @@ type Link struct {
 	Unverified bool // imported with an unverified email address, so the account may belong to someone else
 	Evidence   Evidence
 	Account    Account
+	// Confirmed is the fingerprint under which an owner has linked the account, or empty. See state.Organization.Fingerprint.
+	Confirmed string
 }
 
 // The subject of a SAML link starts with its kind, because many identity providers send no permanent ID. The subject of an
@@ -60,9 +62,10 @@ const (
 	EvidenceAlias       Evidence = 5 // another of the user's email addresses
 	EvidenceJustInTime  Evidence = 6 // the user was created for the account
 	EvidenceImport      Evidence = 7
+	EvidenceOwner       Evidence = 8 // an owner linked the account
 )
 
-var evidenceNames = [...]string{"", "external_id", "previous_link", "user_name", "email", "alias", "just_in_time", "import"}
+var evidenceNames = [...]string{"", "external_id", "previous_link", "user_name", "email", "alias", "just_in_time", "import", "owner"}
 
 // String returns the name of the evidence in the API.
 func (e Evidence) String() string { return enumName(e, evidenceNames[:]) }

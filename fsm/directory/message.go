@@ -62,6 +62,8 @@ const (
 	MessageSCIMRotation MessageKind = 20
 	// MessageGoogleSync reports a new problem of a GoogleSync. Detail is the name of the GoogleProblem.
 	MessageGoogleSync MessageKind = 21
+	// MessageHolds reports that held sign-ins are waiting for an owner.
+	MessageHolds MessageKind = 22
 )
 
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.

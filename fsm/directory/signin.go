@@ -52,6 +52,7 @@ type SignIn struct {
 	Email    string
 	Linked   bool     // whether this sign-in linked the IdP account to the user
 	Evidence Evidence // why it did
+	Rule     Rule     // the rule that decided whose account it is; 0 if none was asked
 	Agent    string   // browser family, such as "Firefox on Linux"
 	Address  string   // IP address of the browser
 	Measures string   // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"

@@ -31,7 +31,9 @@ type User struct {
 	ID     ResourceID
 	Number Number
 	Source Source
-	Active bool
+	Active bool // whether the user has access; see also IsActiveAtSource
+	// Restrictions keep the user inactive. Change them only with SetStatus.
+	Restrictions Restrictions
 	// EmailUnverified means that the user was imported from a service that had not verified the user's primary email
 	// address.
 	EmailUnverified bool

@@ -81,10 +81,11 @@ func isLogEventType(eventType string) bool {
 func (w *Webhook) SubscribesToLogs() bool { return slices.ContainsFunc(w.Types, isLogEventType) }
 
 // SubscribesTo reports whether the webhook subscribes to events of the given type. An empty list of types does not
-// include log events. Nor does it include submitted requests, so that existing receivers get no new type after an upgrade.
+// include log events. Nor does it include submitted requests or held sign-ins, so that
+// existing receivers get no new type after an upgrade.
 func (w *Webhook) SubscribesTo(eventType string) bool {
 	if len(w.Types) == 0 {
-		return !isLogEventType(eventType) && eventType != ConnectionRequestSubmittedEvent.String()
+		return !isLogEventType(eventType) && !slices.Contains(eventNames[ConnectionRequestSubmittedEvent:], eventType)
 	}
 	return slices.ContainsFunc(w.Types, func(t string) bool {
 		return t == eventType || strings.HasSuffix(t, ".") && strings.HasPrefix(eventType, t)

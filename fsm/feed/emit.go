@@ -162,6 +162,9 @@ func (e *emitter) emitAllEvents() {
 			Kind: directory.ConnectionRequestSubmittedEvent, ID: directory.ResourceID(request.ID), Name: request.Issuer,
 		})
 	}
+	for _, row := range c.Holds {
+		e.add(&row)
+	}
 	e.emitConnections()
 	numbers := sortedKeys(c.People)
 	after := make([]*state.Person, len(numbers))

@@ -16,6 +16,7 @@ func Link(f wire.Fields, l *directory.Link) {
 		f.Later(wire.Level15, func(f wire.Fields) {
 			wire.Uint(f, &l.Evidence)
 			Account(f, &l.Account)
+			f.Later(wire.Level25, func(f wire.Fields) { wire.Text(f, &l.Confirmed) })
 		})
 	})
 }

@@ -51,7 +51,10 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 	wire.Text(f, &row.Address)
 	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.Text(f, &row.Measures)
-		f.Later(wire.Level15, func(f wire.Fields) { wire.Uint(f, &row.Evidence) })
+		f.Later(wire.Level15, func(f wire.Fields) {
+			wire.Uint(f, &row.Evidence)
+			f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &row.Rule) })
+		})
 	})
 }
 
@@ -99,7 +102,7 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	f.Later(wire.Level8, func(f wire.Fields) {
 		wire.Text(f, &row.Reference)
 		if row.User != nil {
-			f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&row.User.EmailUnverified) })
+			laterUser(f, row.User)
 		}
 	})
 }

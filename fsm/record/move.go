@@ -61,6 +61,10 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 		f.Bool(&t.SingleToken)
 		wire.TextList(f, &t.Withheld)
 		f.Bool(&t.Original)
+		f.Later(wire.Level25, func(f wire.Fields) {
+			wire.List(f, &t.Blocks, Block)
+			wire.TextList(f, &t.RefusedAccounts)
+		})
 	})
 }
 

@@ -13,7 +13,15 @@ func RootEmailChange(f wire.Fields, m *directory.RootEmailChange) {
 
 func User(f wire.Fields, u *directory.User) {
 	inlineUser(f, u)
-	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&u.EmailUnverified) })
+	laterUser(f, u)
+}
+
+// laterUser reads or writes the user fields that were added after the first release.
+func laterUser(f wire.Fields, u *directory.User) {
+	f.Later(wire.Level10, func(f wire.Fields) {
+		f.Bool(&u.EmailUnverified)
+		f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &u.Restrictions) })
+	})
 }
 
 // inlineUser reads or writes the user fields that existed in the first release. Do not append fields here, because an

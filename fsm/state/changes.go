@@ -26,6 +26,7 @@ type Changes struct {
 	// Republished lists the users who get an update event even though their records are unchanged (see RepublishUser).
 	Republished []*directory.User
 	Submitted   []*directory.ConnectionRequest // connection requests that were submitted
+	Holds       []directory.EventRow           // questions that were asked or have ended
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new
@@ -109,7 +110,7 @@ func storeIfAbsent[K comparable, V any](m *map[K]V, key K, before func() V) {
 
 func (c *Changes) isEmpty() bool {
 	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+
-		len(c.Republished)+len(c.Connections)+len(c.Submitted) == 0 && !c.RecordChanged
+		len(c.Republished)+len(c.Connections)+len(c.Submitted)+len(c.Holds) == 0 && !c.RecordChanged
 }
 
 var noPerson = new(Person) // must not be modified

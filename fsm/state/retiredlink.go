@@ -87,8 +87,9 @@ func (s *State) RetireLink(o *Organization, link *directory.Link, cause director
 }
 
 // RetireConnectionLinks retires all links of a connection that is about to be deleted, or to get another identity provider
-// or client.
+// or client. Its holds end, because they describe accounts of the same client.
 func (s *State) RetireConnectionLinks(o *Organization, connection *directory.Connection) {
+	o.endHoldsAt(connection.ID)
 	for _, link := range slices.Collect(o.LinksAt(connection.ID)) {
 		s.RetireLink(o, link, directory.RetiredWithConnection)
 	}

@@ -100,20 +100,22 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepExpired(s, grants, s.expireGrant)
 	sweepByErasing(s, Invitations, s.expireInvitation)
 	sweepExpired(s, groupConfirmations, s.expireGroups)
+	sweepExpired(s, holds, expireHold)
 	s.sweepHistory()
 	s.sweepDeletedOrganizationEvents()
 	s.trimRegionEvents()
 }
 
-// HasExpiredRecords reports whether a grant, invitation, deleted user, session, membership or log row has expired but has not
-// been swept yet. Applications are not notified of the expiry until the next log entry sweeps the record.
+// HasExpiredRecords reports whether a grant, invitation, deleted user, session, membership, hold or log row has expired but has
+// not been swept yet. Applications are not notified of the expiry until the next log entry sweeps the record.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, grant := grants.firstExpiredRecord(t, now)
 	_, invitation := Invitations.firstExpiredRecord(t, now)
 	_, user := DeletedUsers.firstExpiredRecord(t, now)
 	_, session := Sessions.firstExpiredRecord(t, now)
 	_, groups := groupConfirmations.firstExpiredRecord(t, now)
-	return grant || invitation || user || session || groups || t.hasExpiredHistory(now)
+	_, hold := holds.firstExpiredRecord(t, now)
+	return slices.Contains([]bool{grant, invitation, user, session, groups, hold}, true) || t.hasExpiredHistory(now)
 }
 
 // NextSeq allocates and returns the seq for the next command.

@@ -165,6 +165,12 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 	for creds := range o.AllCredentials() {
 		t.Credentials = append(t.Credentials, credentialHashes(creds)...)
 	}
+	for block := range blocks.all(o) {
+		t.Blocks = append(t.Blocks, *block)
+	}
+	for account := range o.RefusedAccounts() {
+		t.RefusedAccounts = append(t.RefusedAccounts, account.ID)
+	}
 	if s.level >= wire.Level10 {
 		s.addTombstoneDetails(t, o)
 	}
@@ -209,6 +215,7 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 		}
 	}
 	o.dropGoogleConsent()
+	s.reapplyRefusals(o, t)
 	MachineClients.deleteFunc(o, func(client *directory.MachineClient) bool { return !valid[client.SecretHash] })
 	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
 	for _, creds := range slices.Collect(o.AllCredentials()) {

@@ -1,0 +1,34 @@
+package command
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+// BlockUser blocks or unblocks a user. Blocking ends the user's sessions, and fails for the root user and the last owner. It is
+// a no-op if the user already has that state.
+type BlockUser struct {
+	ID      directory.ResourceID
+	Blocked bool
+}
+
+func (*BlockUser) Kind() Kind { return KindBlockUser }
+func (b *BlockUser) fields(f wire.Fields) {
+	wire.Text(f, &b.ID)
+	f.Bool(&b.Blocked)
+}
+
+// ConfirmUser says whether a user who is directory.Unconfirmed is still the same person. If not, the former person's user is
+// deleted, and a new user gets the SCIM ID, the attributes and the groups.
+type ConfirmUser struct {
+	ID            directory.ResourceID
+	ExpectVersion uint64
+	NewID         directory.ResourceID // the ID of the new user; empty for the same person
+}
+
+func (*ConfirmUser) Kind() Kind { return KindConfirmUser }
+func (c *ConfirmUser) fields(f wire.Fields) {
+	wire.Text(f, &c.ID)
+	wire.Uint(f, &c.ExpectVersion)
+	wire.Text(f, &c.NewID)
+}
