@@ -36,6 +36,8 @@ var matchReasons = map[match.Refusal]Reason{
 	match.NewcomerDomain:    ReasonNewcomerDomain,
 	match.NewcomerReserved:  ReasonNewcomerReserved,
 	match.NewcomerTaken:     ReasonNewcomerTaken,
+	match.Blocked:           ReasonInactive,
+	match.RefusedAccount:    ReasonInactive,
 }
 
 func newMatchRefusal(result *match.Result, id *identity) *Refusal {

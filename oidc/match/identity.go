@@ -23,6 +23,8 @@ type Identity struct {
 	ExternalID string
 	// HasPublicSubjects is set if the identity provider is known to send the same sub claim to all of its clients.
 	HasPublicSubjects bool
+	// HasNewIDs assumes what a test sign-in may be about to show; see directory.IdentityFacts.ClientsWithNewIDs.
+	HasNewIDs bool
 
 	UserNames []string
 	Name      string // display name

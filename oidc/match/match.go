@@ -1,7 +1,6 @@
 package match
 
 import (
-	"cmp"
 	"slices"
 
 	"domicile/fsm/command"
@@ -27,14 +26,21 @@ const (
 	NewcomerDomain
 	NewcomerReserved
 	NewcomerTaken
+	Blocked        // an owner has blocked the user
+	RefusedAccount // an owner has refused the account
 )
 
-// Result is a user, a new user or a refusal.
+// Result is a user, a new user, a refusal or a hold.
 type Result struct {
-	Refusal Refusal // 0 if the account has a user
+	Rule    directory.Rule // the rule that decided
+	Refusal Refusal        // 0 if the account has a user; a hold has one too
 	// User is the account's user. For a refusal, it is the existing or deleted user who caused it, if there is one.
 	User    *directory.User
 	NewUser *command.UserFields // the user to create just in time; User is then nil
+
+	Cause      directory.HoldCause // why the sign-in is held; 0 if it is not
+	Candidates []*directory.User   // for a hold, the existing or deleted users whose account it may be; the first is User
+
 	// Evidence says why the account belongs to the user. For an existing link, it is the link's.
 	Evidence directory.Evidence
 	Linked   bool               // whether the account is linked to the user already
@@ -42,36 +48,41 @@ type Result struct {
 	Update   command.LinkUpdate // what a sign-in must store
 }
 
+// rules is the decision: the first rule that returns a verdict wins. A rule that finds its evidence in doubt returns a hold, and
+// the last rule holds whatever names somebody without settling anything.
+var rules = [...]struct {
+	name  directory.Rule
+	apply func(*matcher) *verdict
+}{
+	{directory.RuleLimits, (*matcher).applyLimits},
+	{directory.RuleDirectory, (*matcher).applyDirectory},
+	{directory.RuleKnownAccount, (*matcher).applyKnownAccount},
+	{directory.RuleLeaver, (*matcher).applyLeaver},
+	{directory.RuleNames, (*matcher).applyNames},
+	{directory.RuleNewcomer, (*matcher).applyNewcomer},
+	{directory.RuleHeld, (*matcher).applyHeld},
+}
+
 // Decide returns the user of an account that has signed in through the given connection.
 func Decide(view *state.View, connection *directory.Connection, id *Identity) Result {
 	m, ok := newMatcher(view, connection, id)
 	if !ok || len(m.subjects) == 0 {
-		return refuse(NotProvisioned, nil)
+		return Result{Rule: directory.RuleLimits, Refusal: NotProvisioned}
 	}
-	if id.SharedIssuer && !IsOrganizationDomain(m.o.Record(), id.Domain) {
-		// This also applies to a linked account, because the account may have left the organization.
-		return refuse(ForeignAccount, nil)
-	}
-	link := m.findLink()
-	if found, ok := m.findByPermanentID(link); ok {
-		return m.accept(found, link)
-	}
-	named := m.findByName()
-	if link != nil {
-		if linked := m.linkedCandidate(link); !m.isOutdated(link, linked.user, named) {
-			return m.accept(m.checkLinkByName(linked, named), link)
-		}
-	}
-	if named.user != nil {
-		return m.accept(m.checkNamedUser(named), link)
-	}
-	if named.refusal != 0 || !connection.JustInTime {
-		return refuse(cmp.Or(named.refusal, NotProvisioned), nil)
-	}
-	return m.createUser(link)
+	return m.decide()
 }
 
-// matcher holds the inputs of one decision.
+func (m *matcher) decide() Result {
+	m.findByID()
+	for _, rule := range rules {
+		if v := rule.apply(m); v != nil {
+			return m.conclude(rule.name, v)
+		}
+	}
+	panic("match: the last rule returned no verdict")
+}
+
+// matcher holds the inputs of one decision, and what the rules have looked up.
 type matcher struct {
 	view       *state.View
 	o          *state.Organization
@@ -81,6 +92,10 @@ type matcher struct {
 	subjects []string // see Identity.Subjects
 	address  string   // see Identity.Address
 	email    string   // the address, case-folded
+
+	link        *directory.Link // the account's link at the connection, or nil
+	known       *directory.User // the user who has or had one of the account's IDs in a link, or nil
+	provisioned *directory.User // the SCIM user whose externalId is the account's ID, or nil
 }
 
 func newMatcher(view *state.View, connection *directory.Connection, id *Identity) (*matcher, bool) {
@@ -88,101 +103,128 @@ func newMatcher(view *state.View, connection *directory.Connection, id *Identity
 	if !ok {
 		return nil, false
 	}
-	address := id.Address(o, connection)
-	return &matcher{view, o, connection, id, id.Subjects(), address, directory.Fold(address)}, true
+	return newMatcherIn(view, o, connection, id), true
 }
 
-// candidate is a user to whom some evidence points. If it has a refusal, the account must not get that user.
-type candidate struct {
+func newMatcherIn(view *state.View, o *state.Organization, connection *directory.Connection, id *Identity) *matcher {
+	address := id.Address(o, connection)
+	return &matcher{
+		view: view, o: o, connection: connection, id: id, subjects: id.Subjects(), address: address, email: directory.Fold(address),
+	}
+}
+
+// verdict is what a rule has decided.
+type verdict struct {
 	user     *directory.User
 	evidence directory.Evidence
-	link     *directory.Link // the account's link to the user, if it has one
-	refusal  Refusal
+	newUser  *command.UserFields
+
+	refusal    Refusal
+	cause      directory.HoldCause
+	candidates []*directory.User
 }
 
-func (c candidate) refused(refusal Refusal) candidate {
-	c.refusal = refusal
-	return c
+func admit(user *directory.User, evidence directory.Evidence) *verdict {
+	return &verdict{user: user, evidence: evidence}
 }
 
-func refuse(refusal Refusal, user *directory.User) Result {
-	return Result{Refusal: refusal, User: user}
+func refuse(refusal Refusal, user *directory.User) *verdict {
+	return &verdict{refusal: refusal, user: user}
 }
 
-// accept applies the checks that hold for evidence of every rank, and returns what the sign-in must store. The account's current
-// link may be nil, and is retired if it leads to another user.
-func (m *matcher) accept(c candidate, current *directory.Link) Result {
-	switch {
-	case c.refusal != 0:
-		return refuse(c.refusal, c.user)
-	case c.user.Source == directory.SourceRoot:
-		return refuse(LinkConflict, c.user)
-	case !c.user.Active:
-		return refuse(Inactive, c.user)
-	}
-	if current != nil && current.User == c.user.ID {
-		c.link = current
-	}
-	var retires []string
-	if current != nil && c.link != current {
-		retires = append(retires, current.Subject)
-	}
-	if c.link == nil {
-		if m.o.BelongsToOtherConnection(c.user, m.connection) {
-			return refuse(ForeignUser, c.user)
-		}
-		var outdated *directory.Link
-		if c, outdated = m.checkOtherLinks(c); c.refusal != 0 {
-			return refuse(c.refusal, c.user)
-		}
-		if outdated != nil {
-			retires = append(retires, outdated.Subject)
-		}
-	}
-	return m.describe(c, retires)
+// hold returns a question to the owners. The refusal is what logs and previews report. Candidates may be nil or repeated.
+func hold(cause directory.HoldCause, refusal Refusal, candidates ...*directory.User) *verdict {
+	return &verdict{cause: cause, refusal: refusal, candidates: distinct(candidates)}
 }
 
-// describe returns the result for an accepted candidate.
-func (m *matcher) describe(c candidate, retires []string) Result {
-	result := Result{User: c.user, Evidence: c.evidence, Subject: m.subjects[0]}
-	update := command.LinkUpdate{Evidence: c.evidence, Retires: retires}
-	previous := m.lastAccount(c.user)
-	if c.link != nil {
-		previous = c.link.Account
-		result.Linked, result.Evidence, update.Evidence = true, c.link.Evidence, c.link.Evidence
-		if m.improvesOn(c.link) {
-			update.Continues = c.link.Subject
-		} else {
-			result.Subject = c.link.Subject
+func distinct(users []*directory.User) (result []*directory.User) {
+	for _, user := range users {
+		if user != nil && !slices.Contains(result, user) {
+			result = append(result, user)
 		}
-	}
-	update.Account = m.account(previous, c.link, result.Subject)
-	update.Profile, update.Account.Outdated = m.follow(c.user, previous)
-	if c.link == nil || update.Account != c.link.Account || update.Profile != nil || update.Continues != "" || retires != nil {
-		update.UserVersion = c.user.Version
-		result.Update = update
 	}
 	return result
 }
 
-// hasName reports whether a case-folded name is the user's user name or one of their addresses.
-func hasName(user *directory.User, name string) bool {
-	return name != "" && (user.UserNameKey == name || slices.Contains(user.Emails, name))
+// applyLimits refuses the accounts that get no user at all. conclude applies the limits that concern the user.
+func (m *matcher) applyLimits() *verdict {
+	switch {
+	case m.id.SharedIssuer && !IsOrganizationDomain(m.o.Record(), m.id.Domain):
+		// This also applies to a linked account, because the account may have left the organization.
+		return refuse(ForeignAccount, nil)
+	case m.o.RefusedAccountCount() > 0 && slices.ContainsFunc(m.subjects, m.isRefused):
+		return refuse(RefusedAccount, nil)
+	}
+	return m.awaitGoogleSync()
 }
 
-// hasAddress reports whether the user has an address with which a sign-in's address can be compared.
-func hasAddress(user *directory.User) bool {
-	return len(user.Emails) > 0 || isAddress(user.UserNameKey)
+func (m *matcher) isRefused(subject string) bool {
+	account := m.account(directory.Account{}, nil, subject)
+	return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account))
 }
+
+// checkUserLimits returns the reason why the account cannot get a user, or 0. A link outlasts a move to another connection.
+func (m *matcher) checkUserLimits(user *directory.User) Refusal {
+	switch {
+	case user.Source == directory.SourceRoot:
+		return LinkConflict
+	case m.link != nil && m.link.User == user.ID:
+	case m.o.BelongsToOtherConnection(user, m.connection):
+		return ForeignUser
+	}
+	return 0
+}
+
+// conclude turns a verdict into a result.
+func (m *matcher) conclude(rule directory.Rule, v *verdict) Result {
+	switch {
+	case v.cause != 0:
+		return m.concludeHold(v)
+	case v.refusal != 0:
+		return Result{Rule: rule, Refusal: v.refusal, User: v.user}
+	case v.newUser != nil:
+		account := m.account(directory.Account{}, nil, m.subjects[0])
+		return Result{
+			Rule: rule, NewUser: v.newUser, Evidence: v.evidence, Subject: m.subjects[0],
+			Update: command.LinkUpdate{Evidence: v.evidence, Account: account},
+		}
+	}
+	switch refusal := m.checkUserLimits(v.user); {
+	case refusal != 0:
+		return Result{Rule: directory.RuleLimits, Refusal: refusal, User: v.user}
+	case v.user.Is(directory.Blocked):
+		return Result{Rule: directory.RuleLimits, Refusal: Blocked, User: v.user}
+	case v.user.Is(directory.Unconfirmed):
+		return Result{
+			Rule: directory.RuleHeld, Refusal: Inactive, User: v.user,
+			Cause: directory.HoldChangedExternalID, Candidates: []*directory.User{v.user},
+		}
+	}
+	return m.describeSignIn(rule, v)
+}
+
+// concludeHold asks only about users to whom an owner could link the account.
+func (m *matcher) concludeHold(v *verdict) Result {
+	first := v.candidates[0]
+	candidates := slices.DeleteFunc(v.candidates, func(user *directory.User) bool { return m.checkUserLimits(user) != 0 })
+	if len(candidates) == 0 {
+		return Result{Rule: directory.RuleLimits, Refusal: m.checkUserLimits(first), User: first}
+	}
+	return Result{
+		Rule: directory.RuleHeld, Refusal: v.refusal, User: candidates[0],
+		Cause: v.cause, Candidates: candidates[:min(len(candidates), directory.MaxHoldCandidates)],
+	}
+}
+
+// isPresent reports whether an existing user has not left. A user who is blocked or unconfirmed counts, so that the rules find the
+// same user with and without the restriction, and never give the account another.
+func isPresent(user *directory.User) bool { return user != nil && user.IsActiveAtSource() }
 
 // findAnyUser returns an existing or deleted user. It also reports whether the user has left, by being deactivated or deleted.
 func (m *matcher) findAnyUser(id directory.ResourceID) (user *directory.User, left bool) {
 	if user, ok := m.o.User(id); ok {
-		return user, !user.Active
+		return user, !isPresent(user)
 	}
-	deleted, ok := m.o.DeletedUser(id)
-	if !ok {
-		return nil, false
-	}
-	return deleted.User, true
+	user = m.o.UserIncludingDeleted(id)
+	return user, user != nil
 }
