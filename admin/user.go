@@ -44,6 +44,11 @@ func (s *Service) toAPIUser(call api.Call, o *state.Organization, u *directory.U
 		ReferenceID:     o.ReferenceID(directory.ReferenceUser, string(u.ID)),
 		Attributes:      o.Record().DisclosedAttributes(u, call.Attributes),
 		EmailUnverified: u.EmailUnverified,
+		Blocked:         u.Is(directory.Blocked),
+		Unconfirmed:     u.Is(directory.Unconfirmed),
+	}
+	if u.Restrictions != 0 {
+		out.ActiveAtSource = new(u.IsActiveAtSource())
 	}
 	if imported, ok := o.ImportRecord(u.ID); ok {
 		out.SCIMID = imported.SCIMID

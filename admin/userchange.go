@@ -34,7 +34,7 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 		if err != nil {
 			return err
 		}
-		transition := directory.StatusTransition(u.Active, *cmp.Or(patched.Active, &u.Active))
+		transition := directory.StatusTransition(u.IsActiveAtSource(), *cmp.Or(patched.Active, new(u.IsActiveAtSource())))
 		_, err = s.ProposeTransition(ctx, call, directory.SyncPatch, transition, change)
 		return err
 	})
@@ -70,7 +70,7 @@ func (s *Service) buildUserChange(
 	if name != u.DisplayName {
 		next.DisplayName, next.Attributes = name, directory.WithDisplayName(next.Attributes, name)
 	}
-	if in.Active != nil && *in.Active != u.Active {
+	if in.Active != nil && *in.Active != u.IsActiveAtSource() {
 		if err := s.checkCanSetActive(o, call, u, emailChanged); err != nil {
 			return nil, err
 		}

@@ -17,13 +17,13 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	case emailChanged:
 		return directory.Errorf(directory.KindInvalid, "active",
 			"cannot change the active and email fields in the same request; send separate requests")
-	case u.Active:
+	case u.IsActiveAtSource():
 		return s.access.CheckNotLastOwner(o, call, u.ID)
 	}
 	// If the identity provider deactivated a user, activating another user with the same email address would bypass
 	// that deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
-		if !other.Active && isManagedByIdP(o, other.Source, other.ExternalID) {
+		if !other.IsActiveAtSource() && isManagedByIdP(o, other.Source, other.ExternalID) {
 			return directory.Errorf(directory.KindConflict, "active",
 				"this email address also belongs to the deactivated user %s; reactivate that user at the identity provider",
 				other.UserName)

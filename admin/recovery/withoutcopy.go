@@ -94,13 +94,14 @@ func (d *draft) reconcileUsers() {
 				Deleted:      t.Deleted,
 				Expires:      t.Deleted + directory.DeletedRetention,
 			})
-		case user.Active && (inactive || d.mayHaveOutdatedEmail(user)):
+		case user.IsActiveAtSource() && (inactive || d.mayHaveOutdatedEmail(user)):
 			if active {
 				doubted++
 			}
 			fork.ExcludeFromGoogleSync(o, user)
 			next := *user
-			next.Active, next.Version = false, fork.NextSeq()
+			next.SetStatus(false, user.Restrictions)
+			next.Version = fork.NextSeq()
 			next.SetDocument(directory.WithActive(user.Attributes.Text(), false))
 			o.PutUser(user, &next)
 		case inactive: // The user may have been active since the backup, and then deactivated by an owner.

@@ -28,7 +28,7 @@ type Link struct {
 	Subject    string    `json:"subject" doc:"The user's subject identifier at the identity provider."`
 	Created    time.Time `json:"created_at"`
 
-	Evidence     string `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time|import" doc:"Why the identity was linked to the user. Omitted for links from v0.19 and earlier."`
+	Evidence     string `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time|import|owner" doc:"Why the identity was linked to the user. Omitted for links from v0.19 and earlier."`
 	IDSource     string `json:"id_source,omitempty" doc:"The claim or attribute that held the subject, if it is known to be a permanent ID."`
 	OtherID      string `json:"other_id,omitempty" doc:"A second permanent ID of the identity, such as Entra ID's oid."`
 	AccountEmail string `json:"account_email,omitempty" doc:"The email address that the identity provider last sent."`

@@ -63,6 +63,7 @@ type Operations struct {
 	TeamOperations          `chapter:"Teams"`
 	SessionOperations       `chapter:"Sessions"`
 	LinkOperations          `chapter:"Links"`
+	HoldOperations          `chapter:"Held sign-ins"`
 	ConnectionOperations    `chapter:"Connections"`
 	SAMLOperations          `chapter:"Connections"`
 	RequestOperations       `chapter:"Connection requests"`

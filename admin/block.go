@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"context"
+
+	"domicile/admin/paging"
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+// setBlocked returns the method that blocks or unblocks a user.
+func (s *Service) setBlocked(blocked bool) api.Method[api.None, api.UserWithGroups] {
+	return func(ctx context.Context, call api.Call, _ api.None) (api.UserWithGroups, error) {
+		if _, err := s.Propose(ctx, call, &command.BlockUser{ID: directory.ResourceID(call.ID), Blocked: blocked}); err != nil {
+			return api.UserWithGroups{}, err
+		}
+		return s.getUser(ctx, call, api.None{})
+	}
+}
+
+func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Organization, in api.Paging) (api.RefusedAccounts, error) {
+	size, after, err := paging.Parse(in)
+	if err != nil {
+		return api.RefusedAccounts{}, err
+	}
+	rest := collections.Filter(o.RefusedAccounts(), func(a *directory.RefusedAccount) bool { return a.ID > after })
+	page, next := paging.TakePage(rest, size, func(a *directory.RefusedAccount) string { return a.ID })
+	return api.RefusedAccounts{NextPage: next, Accounts: collections.Map(page, func(a *directory.RefusedAccount) api.RefusedAccount {
+		return api.RefusedAccount{ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor}
+	})}, nil
+}
+
+func (s *Service) allowAccount(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	_, err := s.Propose(ctx, call, &command.AllowAccount{ID: call.ID})
+	return api.None{}, err
+}

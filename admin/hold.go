@@ -1,0 +1,217 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"domicile/admin/ledger"
+	"domicile/admin/paging"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+	"domicile/oidc/match"
+)
+
+// question is a held sign-in, or an unconfirmed user. Owners see and answer both alike.
+type question struct {
+	id      string
+	version uint64
+	cause   directory.HoldCause
+	first   directory.Time
+
+	hold    *directory.Hold // nil for an unconfirmed user
+	user    *directory.User // the unconfirmed user
+	absence *directory.Absence
+}
+
+func newHoldQuestion(hold *directory.Hold) question {
+	return question{id: hold.ID, version: hold.Version, cause: hold.Cause, first: hold.First, hold: hold}
+}
+
+func newUserQuestion(user *directory.User, absence *directory.Absence) question {
+	return question{
+		id: string(user.ID), version: user.Version, cause: directory.HoldChangedExternalID, first: absence.Asked,
+		user: user, absence: absence,
+	}
+}
+
+// position orders questions by age.
+func (q question) position() string { return fmt.Sprintf("%020d %s", q.first, q.id) }
+
+func (q question) reference() string {
+	if q.hold == nil {
+		return match.UserReference(q.user)
+	}
+	return match.AccountReference(&q.hold.HeldAccount)
+}
+
+// candidates returns the existing users whom the answer "same person" can mean without naming one. A duplicate is not among them.
+func (q question) candidates(o *state.Organization) (users []*directory.User) {
+	if q.hold == nil {
+		return []*directory.User{q.user}
+	}
+	ids := q.hold.Candidates
+	if q.cause == directory.HoldDuplicate {
+		ids = ids[:1]
+	}
+	for _, id := range ids {
+		if user, ok := o.User(id); ok {
+			users = append(users, user)
+		}
+	}
+	return users
+}
+
+// listQuestions returns the open questions, oldest first.
+func listQuestions(view *state.View, o *state.Organization) (all []question) {
+	for hold := range o.Holds() {
+		if match.IsOpen(view, o, hold) {
+			all = append(all, newHoldQuestion(hold))
+		}
+	}
+	for user, absence := range o.UnconfirmedUsers() {
+		all = append(all, newUserQuestion(user, absence))
+	}
+	slices.SortFunc(all, func(a, b question) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.id, b.id)) })
+	return all
+}
+
+// findQuestion also finds the question about a user who is deactivated or blocked, and so is not listed.
+func findQuestion(view *state.View, o *state.Organization, id string) (question, error) {
+	if hold, ok := o.Hold(id); ok && match.IsOpen(view, o, hold) {
+		return newHoldQuestion(hold), nil
+	}
+	if user, ok := o.User(directory.ResourceID(id)); ok && user.Is(directory.Unconfirmed) {
+		absence, _ := o.Absence(user.ID)
+		return newUserQuestion(user, absence), nil
+	}
+	return question{}, ledger.NotFoundError("held sign-in", id)
+}
+
+func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery) (api.Holds, error) {
+	size, after, err := paging.Parse(in.Paging)
+	if err != nil {
+		return api.Holds{}, err
+	}
+	view, o, err := s.ReadOrganization(ctx, call)
+	if err != nil {
+		return api.Holds{}, err
+	}
+	all := listQuestions(view, o)
+	selected := collections.Filter(slices.Values(all), func(q question) bool {
+		return (in.Cause == "" || q.cause.String() == in.Cause) && (after == "" || q.position() > after)
+	})
+	page, next := paging.TakePage(selected, size, question.position)
+	return api.Holds{
+		Holds: collections.Map(page, func(q question) api.Hold { return s.toAPIHold(view, o, q) }), NextPage: next,
+		Total: len(all), Count: countByCause(all), Full: o.HoldCount() >= directory.MaxHolds,
+	}, nil
+}
+
+func countByCause(all []question) (counts []api.HoldsByCause) {
+	for _, q := range all {
+		i := slices.IndexFunc(counts, func(c api.HoldsByCause) bool { return c.Cause == q.cause.String() })
+		if i < 0 {
+			i, counts = len(counts), append(counts, api.HoldsByCause{Cause: q.cause.String()})
+		}
+		counts[i].Count++
+	}
+	return counts
+}
+
+func (s *Service) getHold(ctx context.Context, call api.Call, _ api.None) (api.Hold, error) {
+	view, o, err := s.ReadOrganization(ctx, call)
+	if err != nil {
+		return api.Hold{}, err
+	}
+	q, err := findQuestion(view, o, call.ID)
+	if err != nil {
+		return api.Hold{}, err
+	}
+	return s.toAPIHold(view, o, q), nil
+}
+
+var holdCauseTexts = map[directory.HoldCause]string{
+	directory.HoldNewAccount:        "The user has or had another account at this identity provider.",
+	directory.HoldOtherConnection:   "The user has an account at another connection.",
+	directory.HoldChangedNames:      "The account is linked by a name, and its names or the user's have changed.",
+	directory.HoldConflictingNames:  "The account's names and IDs do not point to exactly one user.",
+	directory.HoldLeaver:            "The account has the ID or a name of a user who was deactivated or deleted.",
+	directory.HoldOutsideDomains:    "The account's address is outside the organization's verified domains.",
+	directory.HoldDuplicate:         "Directory sync has given a user the name of the just-in-time user who has this account.",
+	directory.HoldChangedExternalID: "The user has another external ID than when they were deactivated.",
+}
+
+func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question) api.Hold {
+	out := api.Hold{
+		ID: q.id, Version: q.version, Cause: q.cause.String(), Detail: holdCauseTexts[q.cause], First: q.first.UTC(), Last: q.first.UTC(),
+	}
+	if q.hold == nil {
+		candidate := s.toAPICandidate(o, q.user, new(directory.HeldAccount))
+		former := q.absence.Former
+		candidate.UserName, candidate.DisplayName = former.UserName, former.DisplayName
+		candidate.Emails, candidate.ExternalID = former.Emails, former.ExternalID
+		out.Candidates, out.CreatesUser = []api.HoldCandidate{candidate}, true
+		out.Account = api.HeldAccount{
+			ExternalID: q.user.ExternalID, UserNames: []string{q.user.UserName}, Email: q.user.Email(), EmailVerified: true,
+			Name: q.user.DisplayName,
+		}
+	} else {
+		a := &q.hold.HeldAccount
+		out.Last, out.Expires = q.hold.Last.UTC(), new((q.hold.Last + directory.HoldRetention).UTC())
+		out.Account = api.HeldAccount{
+			Connection: string(a.Connection), Issuer: a.Issuer, Subject: a.Subject, IDSource: a.Account.Source, ExternalID: a.ExternalID,
+			UserNames: a.UserNames, Email: a.Address, EmailVerified: a.EmailVerified, Name: a.Account.Name,
+		}
+		for _, id := range q.hold.Candidates {
+			out.Candidates = append(out.Candidates, s.toAPICandidate(o, o.UserIncludingDeleted(id), a))
+		}
+		out.CreatesUser = planNewUser(view, o, q.hold) != nil
+	}
+	if !slices.ContainsFunc(out.Candidates, func(c api.HoldCandidate) bool { return c.Role == string(directory.RoleOwner) }) {
+		out.Reference = q.reference()
+	}
+	return out
+}
+
+const maxCandidateTeams = 20
+
+func (s *Service) toAPICandidate(o *state.Organization, user *directory.User, account *directory.HeldAccount) api.HoldCandidate {
+	access := s.accessIfActive(o, user)
+	_, exists := o.User(user.ID)
+	out := api.HoldCandidate{
+		User: string(user.ID), Version: user.Version, UserName: user.UserName, DisplayName: user.DisplayName, Emails: user.Emails,
+		ExternalID: user.ExternalID, Source: sourceNames[user.Source], State: "active", Role: string(access.Role),
+		Roles:      collections.Map(access.Roles, func(role directory.RoleID) string { return string(role) }),
+		Teams:      teamNames(access.Teams[:min(len(access.Teams), maxCandidateTeams)]),
+		HasAddress: exists && user.HasEmailAddress(account.Account.Email),
+	}
+	switch {
+	case !exists:
+		out.State = "deleted"
+	case user.Is(directory.Blocked):
+		out.State = "blocked"
+	case !user.Active:
+		out.State = "inactive"
+	}
+	for link := range o.LinksOf(user.ID) {
+		if out.Link == nil || link.Connection == account.Connection {
+			out.Link = new(toAPILinkedAccount(o, link))
+		}
+	}
+	return out
+}
+
+func teamNames(teams []directory.TeamAccess) []string {
+	return collections.Map(teams, func(team directory.TeamAccess) string { return team.Name })
+}
+
+// accessIfActive returns the access that an answer would give to a person.
+func (s *Service) accessIfActive(o *state.Organization, user *directory.User) directory.Access {
+	active := *user
+	active.SetStatus(true, 0)
+	return o.DeriveAccess(&active, directory.Time(s.deps.Now().UnixMicro()))
+}

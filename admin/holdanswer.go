@@ -1,0 +1,280 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+	"domicile/oidc/match"
+)
+
+// resolveHold answers one question. It is not retried after a conflict, because the owner has answered what they saw.
+func (s *Service) resolveHold(ctx context.Context, call api.Call, in api.HoldAnswer) (api.HoldAnswered, error) {
+	view, o, err := s.ReadOrganization(ctx, call)
+	if err != nil {
+		return api.HoldAnswered{}, err
+	}
+	q, err := findQuestion(view, o, call.ID)
+	if err != nil {
+		return api.HoldAnswered{}, err
+	}
+	if in.Version != q.version {
+		return api.HoldAnswered{}, changedError()
+	}
+	var answer command.Payload
+	switch directory.HoldOutcome(in.Answer) {
+	case directory.HoldSamePerson:
+		answer, err = s.planSamePerson(view, o, q, &in)
+	case directory.HoldDifferentPerson:
+		answer, err = s.planDifferentPerson(view, o, call, q, &in)
+	default:
+		answer = planRefusal(q)
+	}
+	if err != nil {
+		return api.HoldAnswered{}, err
+	}
+	var id *match.Identity
+	if q.hold != nil {
+		id = new(match.IdentityOf(&q.hold.HeldAccount))
+	}
+	return s.applyAnswer(ctx, call, view, answer, id, in.DryRun)
+}
+
+func changedError() error {
+	return directory.Errorf(directory.KindConflict, "version", "the account or the user has changed; review them again before you answer")
+}
+
+func planRefusal(q question) command.Payload {
+	if q.hold == nil {
+		return &command.BlockUser{ID: q.user.ID, Blocked: true}
+	}
+	return &command.DeclineHold{ID: q.id, ExpectVersion: q.version, Refuse: true}
+}
+
+func (s *Service) planSamePerson(view *state.View, o *state.Organization, q question, in *api.HoldAnswer) (command.Payload, error) {
+	user, err := chooseUser(o, q, in.User)
+	if err != nil {
+		return nil, err
+	}
+	if in.UserVersion != 0 && in.UserVersion != user.Version {
+		return nil, changedError()
+	}
+	if err := s.checkReference(o, user, q.reference(), in.Reference); err != nil {
+		return nil, err
+	}
+	return newSamePersonCommand(view, o, q, user), nil
+}
+
+func newSamePersonCommand(view *state.View, o *state.Organization, q question, user *directory.User) command.Payload {
+	if q.hold == nil {
+		return &command.ConfirmUser{ID: user.ID, ExpectVersion: q.version}
+	}
+	connection, _ := o.Connection(q.hold.Connection)
+	link := match.LinkTo(view, connection, new(match.IdentityOf(&q.hold.HeldAccount)), user)
+	link.HoldVersion = q.version
+	if q.cause == directory.HoldDuplicate && user.ID != q.hold.Candidates[1] {
+		duplicate, _ := o.User(q.hold.Candidates[1])
+		link.Release, link.ReleaseVersion = duplicate.ID, duplicate.Version
+	}
+	return link
+}
+
+// chooseUser returns the user whom the answer "same person" means.
+func chooseUser(o *state.Organization, q question, name string) (*directory.User, error) {
+	if name == "" {
+		candidates := q.candidates(o)
+		if len(candidates) != 1 {
+			return nil, directory.Errorf(directory.KindInvalid, "user", "choose the user whose account it is; restore a deleted user first")
+		}
+		return candidates[0], nil
+	}
+	user, err := findUserByIDOrName(o, "user", name)
+	if err == nil && q.hold == nil && user != q.user {
+		return nil, directory.Errorf(directory.KindInvalid, "user", "this question is about one user, so the answer cannot name another")
+	}
+	return user, err
+}
+
+func findUserByIDOrName(o *state.Organization, field, name string) (*directory.User, error) {
+	if user, ok := o.User(directory.ResourceID(name)); ok {
+		return user, nil
+	}
+	if user, ok := o.UserByName(directory.Fold(name)); ok {
+		return user, nil
+	}
+	if _, deleted := o.DeletedUser(directory.ResourceID(name)); deleted {
+		return nil, directory.Errorf(directory.KindConflict, field, "this user is deleted; restore the user first")
+	}
+	return nil, directory.Errorf(directory.KindInvalid, field, "user %q not found", name)
+}
+
+// checkReference makes whoever gives an account an owner's access talk to the person first. The ledger checks the permission.
+func (s *Service) checkReference(o *state.Organization, user *directory.User, want, given string) error {
+	// People confuse these letters with digits, and the reference has none of them.
+	normalize := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
+	switch {
+	case given == "" && s.accessIfActive(o, user).Role == directory.RoleOwner:
+		return directory.Errorf(directory.KindInvalid, "reference", "this user is an owner; ask the person for the reference that they see")
+	case given != "" && normalize(strings.ToUpper(given)) != normalize(want):
+		return directory.Errorf(directory.KindInvalid, "reference", "this reference does not belong to the account")
+	}
+	return nil
+}
+
+// planNewUser returns the command that creates a user for a held account, or nil if the account cannot have a new one.
+func planNewUser(view *state.View, o *state.Organization, hold *directory.Hold) *command.LinkAccount {
+	if hold.Cause == directory.HoldDuplicate {
+		return nil // The account has a user of its own.
+	}
+	// Only the identity provider can free the address of an active user whom it manages. It then provisions the newcomer too.
+	if holder := findHolder(o, hold.Account.Email); holder != nil && holder.Source == directory.SourceSCIM && holder.IsActiveAtSource() {
+		return nil
+	}
+	connection, _ := o.Connection(hold.Connection)
+	link, _ := match.LinkToNewUser(view, connection, new(match.IdentityOf(&hold.HeldAccount)))
+	return link
+}
+
+func (s *Service) planDifferentPerson(
+	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
+) (command.Payload, error) {
+	if q.hold == nil {
+		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NewID: directory.ResourceID(s.deps.NewID())}, nil
+	}
+	link := planNewUser(view, o, q.hold)
+	if link == nil {
+		return &command.DeclineHold{ID: q.id, ExpectVersion: q.version}, nil
+	}
+	link.User, link.HoldVersion = directory.ResourceID(s.deps.NewID()), q.version
+	holder := findHolder(o, q.hold.Account.Email)
+	if holder == nil {
+		return link, nil
+	}
+	link.Release, link.ReleaseVersion = holder.ID, holder.Version
+	if in.DeleteHolder == (in.HolderEmail != "") {
+		return nil, directory.Errorf(directory.KindConflict, "holder_email",
+			"%s has this address; either give that user another address, or delete that user", holder.UserName)
+	}
+	if in.DeleteHolder {
+		return link, s.access.CheckNotLastOwner(o, call, holder.ID)
+	}
+	change, err := s.buildUserChange(o, call, holder, &api.UserChange{DisplayName: holder.DisplayName, Email: in.HolderEmail})
+	move, ok := change.(*command.MoveUser)
+	if err == nil && !ok {
+		err = directory.Errorf(directory.KindInvalid, "holder_email", "this email address is already in use in the organization")
+	}
+	if err != nil {
+		return nil, err
+	}
+	link.ReleaseTo = &move.UserFields
+	return link, nil
+}
+
+// findHolder returns a user whose user name or primary address is a case-folded address, or nil.
+func findHolder(o *state.Organization, address string) *directory.User {
+	if user, ok := o.UserByName(address); ok {
+		return user
+	}
+	for user := range o.UsersByEmail(address) {
+		if user.HasEmailAddress(address) {
+			return user
+		}
+	}
+	return nil
+}
+
+// applyAnswer runs an answer on a copy of the view, and then proposes it. The identity is nil if the answer concerns no account.
+func (s *Service) applyAnswer(
+	ctx context.Context, call api.Call, view *state.View, answer command.Payload, id *match.Identity, dryRun bool,
+) (api.HoldAnswered, error) {
+	out, err := s.previewAnswer(call, view, answer, id)
+	if out.DryRun = dryRun; err == nil && !dryRun {
+		_, err = s.Propose(ctx, call, answer)
+	}
+	if directory.KindOf(err) == directory.KindStale {
+		err = changedError()
+	}
+	return out, err
+}
+
+func (s *Service) previewAnswer(call api.Call, view *state.View, answer command.Payload, id *match.Identity) (api.HoldAnswered, error) {
+	if err := checkLevel25(view); err != nil {
+		return api.HoldAnswered{}, err
+	}
+	next, err := s.Preview(view, call, answer)
+	if err != nil {
+		return api.HoldAnswered{}, err
+	}
+	before, _ := view.Organization(directory.OrganizationID(call.Organization))
+	after, _ := next.Organization(before.Record().ID)
+	switch answer := answer.(type) {
+	case *command.ConfirmUser:
+		return describeConfirmation(before, after, answer), nil
+	case *command.LinkAccount:
+		return describeLink(before, next, after, answer, id)
+	}
+	return api.HoldAnswered{}, nil
+}
+
+// checkLevel25 keeps a preview from running a command that the ledger would not accept yet.
+func checkLevel25(view *state.View) error {
+	if view.Level() < command.Level25 {
+		return directory.Unavailable(time.Second, nil, "this region is being upgraded; try again once every node runs the new release")
+	}
+	return nil
+}
+
+func describeConfirmation(before, after *state.Organization, c *command.ConfirmUser) api.HoldAnswered {
+	user, _ := after.User(cmp.Or(c.NewID, c.ID))
+	out := api.HoldAnswered{User: string(user.ID), UserName: user.UserName, SignsIn: user.Active}
+	if c.NewID != "" {
+		out.Created, out.Deleted = true, string(c.ID)
+		for link := range before.LinksOf(c.ID) {
+			out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
+		}
+	}
+	return out
+}
+
+// describeLink fails if the link would not decide the account's next sign-in, so that an owner's answer is never in vain.
+func describeLink(
+	before *state.Organization, next *state.View, after *state.Organization, c *command.LinkAccount, id *match.Identity,
+) (api.HoldAnswered, error) {
+	user, _ := after.User(c.User)
+	connection, _ := after.Connection(c.Connection)
+	result := match.Decide(next, connection, id)
+	out := api.HoldAnswered{User: string(user.ID), UserName: user.UserName, Created: c.Create, SignsIn: result.Refusal == 0}
+	switch {
+	case result.Refusal == match.RefusedAccount:
+		return out, directory.Errorf(directory.KindConflict, "", "an owner has refused this account; allow it first")
+	case result.User != nil && result.User.ID != user.ID:
+		return out, directory.Errorf(directory.KindConflict, "user",
+			"the identity provider says that this account belongs to %s; choose that user, or correct their external ID there",
+			result.User.UserName)
+	case user.Active && !out.SignsIn:
+		return out, directory.Errorf(directory.KindConflict, "user",
+			"directory sync manages this user for another account, so this account could not sign in")
+	case c.ReleaseTo != nil:
+		out.Renamed = string(c.Release)
+	default:
+		out.Deleted = string(c.Release)
+	}
+	ended := slices.Collect(before.LinksOf(c.User))
+	for _, subject := range append([]string{c.Subject}, c.Retires...) {
+		if link, ok := before.Link(c.Connection, connection.Issuer, subject); ok && link.User != c.User {
+			ended = append(ended, link)
+		}
+	}
+	for _, link := range ended {
+		if kept, ok := after.Link(link.Connection, link.Issuer, link.Subject); !ok || kept.User != link.User {
+			out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
+		}
+	}
+	return out, nil
+}
