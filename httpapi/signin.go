@@ -375,10 +375,10 @@ func (srv *server) renderSignInRefusal(c *gin.Context, err error, request oidc.S
 	response := refusals.SignInPage(refusal)
 	page := response.Message
 	page.Frame = srv.frame(page.Heading)
-	page.Reference = refusal.Reference
+	page.Reference = cmp.Or(refusal.HoldReference, refusal.Reference)
 	returnTo := oidc.SanitizeReturnURL(cmp.Or(refusal.ReturnTo, request.ReturnTo))
 	page.BackURL = signInCancellationURL(returnTo)
-	if class == oidc.ClassNotProvisioned && refusal.Account != "" {
+	if (class == oidc.ClassNotProvisioned || class == oidc.ClassHeld) && refusal.Account != "" {
 		page.Account = refusal.Account
 		if srv.Local != nil { // every account gets the link, so that the page does not reveal which ones can use it
 			page.BreakGlassURL = srv.addBrandToLink(c, appendReturnTo(breakGlassSignIn.path, returnTo))

@@ -36,12 +36,12 @@ var matchReasons = map[match.Refusal]Reason{
 	match.NewcomerDomain:    ReasonNewcomerDomain,
 	match.NewcomerReserved:  ReasonNewcomerReserved,
 	match.NewcomerTaken:     ReasonNewcomerTaken,
-	match.Blocked:           ReasonInactive,
-	match.RefusedAccount:    ReasonInactive,
+	match.Blocked:           ReasonBlocked,
+	match.RefusedAccount:    ReasonAccountRefused,
 }
 
 func newMatchRefusal(result *match.Result, id *identity) *Refusal {
-	refusal := newRefusal(matchReasons[result.Refusal], nil)
+	refusal := newRefusal(matchReasons[result.Refusal], nil).withRule(result.Rule)
 	if result.Refusal == match.NewcomerNoEmail {
 		refusal.Expected, refusal.Received = "an email address", id.received
 	}
@@ -69,6 +69,9 @@ func (s *Service) findOrCreateUser(
 		result, refusal := s.decideUser(ctx, view, connection, id)
 		id.address = id.Address(o, connection)
 		s.test.recordMatch(view, connection, id, &result)
+		if refusal == nil && result.Cause != 0 {
+			return resolvedUser{}, s.holdSignIn(ctx, view, connection, id, &result)
+		}
 		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
 			return resolvedUser{}, refusal
 		}
@@ -90,6 +93,10 @@ func (s *Service) findOrCreateUser(
 		}
 		switch directory.KindOf(err) {
 		case 0:
+			if result.NewUser != nil && o.IsExternalIDBlocked(result.NewUser.ExternalID) {
+				// The ledger has created the user blocked, so that an owner has somebody to unblock.
+				return resolvedUser{}, newRefusal(ReasonBlocked, nil).withRule(directory.RuleLimits).withUser(result.User.ID)
+			}
 			groups := id.groups.compareWith(o, connection.ID, result.User)
 			if refusal := groups.checkLimit(); refusal != nil {
 				return resolvedUser{}, refusal.withUser(result.User.ID)

@@ -67,6 +67,9 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	if p.level >= command.Level11 {
 		cmd.Previous = p.previous
 	}
+	if p.level >= command.Level25 {
+		cmd.Rule = p.Rule
+	}
 	// The remaining fields are set only for connections that already require their level.
 	cmd.GroupStatus, cmd.Groups = p.groups.forLevel(p.level)
 	if p.connection.IsSAML() {

@@ -77,6 +77,9 @@ const (
 	ReasonForeignAccount      Reason = "foreign_account"
 	ReasonNotProvisioned      Reason = "not_provisioned"
 	ReasonInactive            Reason = "inactive"
+	ReasonBlocked             Reason = "blocked"
+	ReasonAccountRefused      Reason = "account_refused"
+	ReasonHeld                Reason = "held"
 	ReasonSuspended           Reason = "suspended"
 	ReasonNewcomerNoEmail     Reason = "newcomer_no_email"
 	ReasonNewcomerEmail       Reason = "newcomer_email"
@@ -114,6 +117,8 @@ const (
 	ClassNotProvisioned
 	// ClassUnavailable indicates a temporary failure in this region.
 	ClassUnavailable
+	// ClassHeld indicates that an owner must say whose account it is.
+	ClassHeld
 )
 
 // reasonClasses maps every reason to its class.
@@ -179,6 +184,9 @@ var reasonClasses = map[Reason]Class{
 	ReasonForeignAccount:      ClassNotProvisioned,
 	ReasonNotProvisioned:      ClassNotProvisioned,
 	ReasonInactive:            ClassNotProvisioned,
+	ReasonBlocked:             ClassNotProvisioned,
+	ReasonAccountRefused:      ClassNotProvisioned,
+	ReasonHeld:                ClassHeld,
 	ReasonSuspended:           ClassNotProvisioned,
 	ReasonNewcomerEmail:       ClassNotProvisioned,
 	ReasonNewcomerDomain:      ClassNotProvisioned,
@@ -209,7 +217,7 @@ func (c Class) kind() directory.Kind {
 		return directory.KindNotFound
 	case ClassExpired:
 		return directory.KindExpired
-	case ClassProvider, ClassNotProvisioned:
+	case ClassProvider, ClassNotProvisioned, ClassHeld:
 		return directory.KindForbidden
 	case ClassUnavailable:
 		return directory.KindUnavailable
@@ -239,6 +247,9 @@ type Refusal struct {
 	// Account is the email address or username that the identity provider authenticated, if any. It may be shown to the user
 	// who signed in, but must not be logged.
 	Account string
+	// HoldReference replaces Reference on the page of a held sign-in. It must not be logged, because whoever links the account to an
+	// owner has to get it from the person.
+	HoldReference string
 	// Retry, if non-nil, describes a new sign-in that is likely to succeed. The caller should start it without
 	// prompting the user.
 	Retry *StartRequest
@@ -247,6 +258,8 @@ type Refusal struct {
 	logConnection directory.ConnectionID // connection for the sign-in log, if known for certain
 	logUser       directory.ResourceID   // matched user, for the sign-in log
 	logEmail      string                 // email address sent by the IdP, for the sign-in log
+	logRule       directory.Rule         // rule that decided, if any
+	logReason     Reason                 // for ReasonHeld, the reason why the rules did not admit the account
 }
 
 // Error returns the reason and the reference.
@@ -277,6 +290,12 @@ func (r *Refusal) withConnection(connection directory.ConnectionID) *Refusal {
 // withUser sets the matched user to record in the sign-in log and returns r.
 func (r *Refusal) withUser(user directory.ResourceID) *Refusal {
 	r.logUser = user
+	return r
+}
+
+// withRule sets the rule to record in the sign-in log and returns r.
+func (r *Refusal) withRule(rule directory.Rule) *Refusal {
+	r.logRule = rule
 	return r
 }
 
@@ -311,6 +330,9 @@ func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refus
 	attrs := []slog.Attr{slog.String("reason", string(refusal.Reason)), slog.String("reference", refusal.Reference)}
 	if m, ok := errors.AsType[diagnosticError](refusal.Err); ok {
 		attrs = append(attrs, m.LogAttrs()...)
+	}
+	if refusal.logRule != 0 {
+		attrs = append(attrs, slog.String("rule", refusal.logRule.String()))
 	}
 	if refusal.Provider != "" {
 		attrs = append(attrs, slog.String("provider_error", refusal.Provider))

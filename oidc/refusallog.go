@@ -49,6 +49,7 @@ type refusalLog struct {
 type mergeKey struct {
 	method directory.SignInMethod
 	reason string
+	rule   directory.Rule
 	user   directory.ResourceID
 	email  string
 }
@@ -71,7 +72,7 @@ func (r *refusalBuffer) add(key logKey, row directory.SignIn) (outcome string) {
 	if !known {
 		log = &refusalLog{first: make(map[mergeKey]int)}
 	}
-	mk := mergeKey{row.Method, row.Reason, row.User, row.Email}
+	mk := mergeKey{row.Method, row.Reason, row.Rule, row.User, row.Email}
 	if row.Method == directory.SignInProvider {
 		mk.email = "" // merge regardless of the email address, because unauthenticated callers can supply any value
 	}
@@ -124,7 +125,7 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 // connection. If the refusal has no connection, the requested connection is used instead. If that connection does not
 // exist, the refusal appears only in the node's log and metrics.
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
-	row.Reason = string(refusal.Reason)
+	row.Reason, row.Rule = string(cmp.Or(refusal.logReason, refusal.Reason)), refusal.logRule
 	row.Reference = refusal.Reference
 	row.User = refusal.logUser
 	row.Connection, row.Measures = cmp.Or(refusal.logConnection, requested), refusal.diagnostics()
@@ -181,6 +182,9 @@ func (s *Service) queueRefusalCommands(view *state.View, organization directory.
 		}
 		if rows[i].Method == directory.SignInProvider && view.Level() < command.Level6 {
 			rows[i].Email = ""
+		}
+		if view.Level() < command.Level25 {
+			rows[i].Rule = 0
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b directory.SignIn) int { return cmp.Compare(a.At, b.At) })

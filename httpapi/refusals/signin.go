@@ -92,9 +92,13 @@ func suspendedPage() Page {
 // CanRetryWithAnotherAccount reports whether the sign-in might succeed with a different account at the identity
 // provider.
 func CanRetryWithAnotherAccount(refusal *oidc.Refusal) bool {
-	return refusal.Reason.Class() == oidc.ClassNotProvisioned && refusal.Reason != oidc.ReasonPlan &&
-		refusal.Reason != oidc.ReasonSuspended ||
-		refusal.Reason == oidc.ReasonProviderAccount || refusal.Provider == "access_denied"
+	switch refusal.Reason {
+	case oidc.ReasonPlan, oidc.ReasonSuspended:
+		return false
+	case oidc.ReasonProviderAccount, oidc.ReasonHeld:
+		return true
+	}
+	return refusal.Reason.Class() == oidc.ClassNotProvisioned || refusal.Provider == "access_denied"
 }
 
 // IsPossibleDuplicateCallback reports whether the refused callback may be a repeat of an earlier one, for example because the
@@ -142,6 +146,13 @@ func pageForClass(class oidc.Class) Page {
 			Text:   "The account you signed in with does not have access to this service.",
 			Advice: "If you have another account, try signing in with it. Otherwise, ask your administrator for access and give them the reference below. Access changes can take a few minutes to apply.",
 			Action: "Back to sign-in",
+		}}
+	case oidc.ClassHeld:
+		return Page{http.StatusForbidden, ui.Message{
+			Tone: ui.ToneNotice, Heading: "An administrator must confirm your account",
+			Text:   "Your identity provider has signed you in, but you cannot continue until your account is confirmed.",
+			Advice: "Contact your administrator and give them the reference below. Try again once they have confirmed your account.",
+			Action: "Try again",
 		}}
 	case oidc.ClassUnavailable:
 		return Page{http.StatusServiceUnavailable, ui.Message{

@@ -11,8 +11,8 @@ type SignInRow struct {
 	Method      string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. The value is \"provider\" for the identity provider, \"local\" for a passkey or code, or \"break_glass\" for a break-glass address."`
 	Outcome     string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
 	Reason      string    `json:"reason,omitempty" doc:"The reason code for a refused sign-in, such as \"not_provisioned\"."`
-	Exact       string    `json:"exact_reason,omitempty" doc:"The detailed reason code for a refused sign-in, which can be more specific than the \"reason\" field. For example, this field can be \"newcomer_domain\" when \"reason\" is \"newcomer_email\"."`
-	Reference   string    `json:"reference,omitempty" doc:"The reference code that was shown to the user when the sign-in was refused. The code also appears in the node's log."`
+	Exact       string    `json:"exact_reason,omitempty" doc:"The detailed reason code for a refused sign-in, which can be more specific than the \"reason\" field. For example, this field can be \"newcomer_domain\" when \"reason\" is \"newcomer_email\". It is \"held\" if the sign-in waits for an owner's answer."`
+	Reference   string    `json:"reference,omitempty" doc:"The reference code that was shown to the user when the sign-in was refused. The code also appears in the node's log. The page of a held sign-in shows the hold's reference instead."`
 	More        int       `json:"more,omitempty" doc:"The number of similar refusals that occurred at about the same time and were not logged separately."`
 	Connection  string    `json:"connection,omitempty" doc:"For sign-ins through an identity provider, the ID of the connection."`
 	User        string    `json:"user,omitempty" doc:"The user who signed in. For a refused sign-in, this is the user who tried to sign in, if known."`
@@ -26,7 +26,8 @@ type SignInRow struct {
 	Measures    string    `json:"measures,omitempty" doc:"Diagnostic details about an unexpected response from the identity provider, such as \"status=429 bytes=0\". A value like \"iat_from_now=183\" means that the identity provider's clock is 183 seconds ahead."`
 	Expected    string    `json:"expected,omitempty" label:"-" doc:"The value that the response should have had."`
 	Received    string    `json:"received,omitempty" label:"-" doc:"The value that the response had instead. It is not verified, so confirm it at the identity provider before you change a setting."`
-	Evidence    string    `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time" doc:"For a sign-in that linked the account, why the account belongs to the user."`
+	Evidence    string    `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time|owner" doc:"For a sign-in that linked the account, why the account belongs to the user."`
+	Rule        string    `json:"rule,omitempty" is:"enum=limits|directory|known_account|leaver|names|newcomer|held" doc:"For a sign-in through an identity provider, the rule that decided whose account it is."`
 }
 
 // SignInLog is a page of the sign-in log, newest first.

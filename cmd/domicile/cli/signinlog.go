@@ -13,7 +13,7 @@ func newSignInCommand() *cobra.Command {
 	t := new(target)
 	res := resource[api.SignInRow]{
 		target: t, emptyText: "No entries.",
-		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures",
+		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures, RULE rule",
 		computed: map[string]func(*api.SignInRow) string{
 			"USER":    func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) },
 			"OUTCOME": formatSignInOutcome,
