@@ -136,7 +136,7 @@ func (j *bulkJob) recordResult(ctx context.Context, operation *bulkOperation, re
 	}
 	target.status, target.location = resp.Status, resp.Location
 	if operation.method == "POST" {
-		// Take the ID from the response, because a POST may have reactivated an existing user.
+		// Take the ID from the response, because a POST may have reactivated or taken over an existing user.
 		operation.id = directory.ResourceID(resp.Location[strings.LastIndexByte(resp.Location, '/')+1:])
 	}
 }

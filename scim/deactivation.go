@@ -15,7 +15,7 @@ func (r *request) findStillActiveUser() (*directory.User, bool) {
 		return nil, false
 	}
 	current, ok := findRecord(r.lastOrganization, Users, r.id)
-	if !ok || !current.user.Active {
+	if !ok || !current.user.IsActiveAtSource() {
 		return nil, false
 	}
 	body := r.body.value

@@ -263,7 +263,7 @@ func (l *dryRunLedger) describeEffect(c *command.Command, result command.Result)
 }
 
 func lookupName(o *state.Organization, kind Kind, id directory.ResourceID) string {
-	if r, ok := findRecord(o, kind, string(id)); ok {
+	if r, ok := findRecord(o, kind, o.SCIMID(id)); ok {
 		return r.uniqueName()
 	}
 	return ""

@@ -29,7 +29,7 @@ func (e *Engine) Adopt(ctx context.Context, a Actor, user *directory.User, exter
 
 // SetExternalID is like Adopt, but the user also keeps its source and its status.
 func (e *Engine) SetExternalID(ctx context.Context, a Actor, user *directory.User, externalID string) (Response, error) {
-	return e.reassign(ctx, a, user, reassignment{externalID: externalID, active: user.Active})
+	return e.reassign(ctx, a, user, reassignment{externalID: externalID, active: user.IsActiveAtSource()})
 }
 
 type reassignment struct {
@@ -54,7 +54,7 @@ func (e *Engine) reassign(ctx context.Context, a Actor, user *directory.User, to
 	if r.note.Changes, err = findChangedAttributes(a.types.byKind[Users], current, next); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(r.note.Changes, user.Active, to.active)
+	r.note.Changes = r.withStatusTransition(r.note.Changes, user.IsActiveAtSource(), to.active)
 	_, err = r.propose(ctx, &command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: fields, Adopt: to.adopt})
 	return Response{Status: statusNoContent}, err
 }

@@ -270,7 +270,7 @@ func (v *view) addAttribute(o schema.Object, r *record, name string) {
 	case "userName":
 		o[name] = r.user.UserName
 	case "active":
-		o[name] = r.user.Active
+		o[name] = r.user.IsActiveAtSource()
 	case "displayName":
 		o[name] = r.group.DisplayName
 	case "members":

@@ -97,7 +97,7 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	if !ok {
 		return view{}, unauthenticatedError("")
 	}
-	r.lastOrganization = o
+	r.lastOrganization, r.level = o, v.Level()
 	t, err := r.sharedState.types.get(o)
 	if err == nil {
 		r.lastTypes = t

@@ -21,11 +21,11 @@ func userSizeLimit(current *directory.User, active bool) int {
 	if current == nil {
 		return maxDocument
 	}
-	limit := maxDocument
-	if current.Active && !active {
+	limit, wasActive := maxDocument, current.IsActiveAtSource()
+	if wasActive && !active {
 		limit += deactivationRoom
 	}
-	return max(limit, current.Attributes.Len()-len(strconv.FormatBool(current.Active))+len(strconv.FormatBool(active)))
+	return max(limit, current.Attributes.Len()-len(strconv.FormatBool(wasActive))+len(strconv.FormatBool(active)))
 }
 
 // toUserFields converts a user resource to the fields that the ledger stores. For a new user, current is nil.
@@ -152,10 +152,8 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 	})
 }
 
-// resolveCreateConflict handles a request to create a user that conflicts with an existing user. If the existing user
-// was imported, the identity provider adopts it. If the existing user is inactive and has the same externalId, it is
-// assumed to be the same person and is reactivated, provided that the client's dialect allows this. In all other cases,
-// the conflict error is returned.
+// resolveCreateConflict handles a request to create a user that conflicts with an existing user. If both are the same person,
+// the request replaces the existing user's attributes, and the identity provider manages that user from then on.
 func (r *request) resolveCreateConflict(
 	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
 ) (Response, error) {
@@ -163,18 +161,16 @@ func (r *request) resolveCreateConflict(
 	if err != nil {
 		return Response{}, err
 	}
-	existing, imported := v.FindUserAwaitingSCIM(fields.UserNameKey, fields.Emails)
-	if !imported {
-		var ok bool
-		existing, ok = v.UserByName(fields.UserNameKey)
-		if !ok || existing.Source != directory.SourceSCIM || existing.Active || fields.ExternalID == "" ||
-			existing.ExternalID != fields.ExternalID || !r.tolerate(schema.RestoreInactive, "userName") {
-			return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
-		}
+	existing, err := r.findUserToReuse(v.Organization, &fields)
+	if err != nil {
+		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(nil, existing.Active, fields.Active)
+	if existing == nil {
+		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
+	}
+	r.note.Changes = r.withStatusTransition(nil, existing.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{
-		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: imported,
+		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: existing.Source != directory.SourceSCIM,
 	})
 	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
 		return Response{}, directory.Unavailable(0, err, "the user was modified by another request")
@@ -182,8 +178,27 @@ func (r *request) resolveCreateConflict(
 	if err != nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
 	}
+	r.askAboutDuplicates(ctx, v.Organization, existing, &fields)
 	restored := userRecord(existing).withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
+}
+
+// findUserToReuse returns the existing user whom a request to create a user means, or nil. That is an imported user, an inactive
+// user with the same userName and externalId if the client's dialect allows it, or a just-in-time user.
+func (r *request) findUserToReuse(o *state.Organization, fields *command.UserFields) (*directory.User, error) {
+	if imported, ok := o.FindUserAwaitingSCIM(fields.UserNameKey, fields.Emails); ok {
+		return imported, nil
+	}
+	holder, ok := o.UserByName(fields.UserNameKey)
+	if !ok || holder.Source == directory.SourceJIT {
+		return r.findUserToTakeOver(o, fields)
+	}
+	isReturning := holder.Source == directory.SourceSCIM && !holder.IsActiveAtSource() &&
+		fields.ExternalID != "" && holder.ExternalID == fields.ExternalID
+	if isReturning && r.tolerate(schema.RestoreInactive, "userName") {
+		return holder, nil
+	}
+	return nil, nil
 }
 
 // withStatusTransition adds a change of the user's status to the changed attributes. Below level 12 it does not, because an
@@ -199,7 +214,7 @@ func (r *request) withStatusTransition(attributes []string, wasActive, isActive 
 // current value is kept if o omits it.
 func (r *request) replaceUser(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
 	if _, ok := schema.GetActive(o); !ok {
-		o["active"] = current.user.Active
+		o["active"] = current.user.IsActiveAtSource()
 	}
 	fields, err := v.types.toUserFields(o, current.user)
 	if err != nil {
@@ -214,10 +229,13 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 	if r.note.Changes, err = findChangedAttributes(v.types.byKind[Users], current, o); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(r.note.Changes, current.user.Active, fields.Active)
+	r.note.Changes = r.withStatusTransition(r.note.Changes, current.user.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: current.id, ExpectVersion: current.version, UserFields: fields})
 	if err != nil {
-		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
+		return Response{}, r.explainFailedRename(ctx, v.Organization, current.user, &fields, err)
+	}
+	if hasNewNames(current.user, &fields) {
+		r.askAboutDuplicates(ctx, v.Organization, current.user, &fields)
 	}
 	current = current.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(v, &current, s, statusOK)

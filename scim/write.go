@@ -204,8 +204,7 @@ func (r *request) preserveOmittedAttributes(rt *schema.ResourceType, current rec
 // explainConflict adds an explanation to err if it is a uniqueness conflict on the given attribute. Other errors are
 // returned unchanged. If the conflicting resource is hidden from SCIM, the explanation does not identify it.
 func explainConflict(o *state.Organization, kind Kind, attribute, value string, err error) error {
-	ledgerErr, ok := errors.AsType[*directory.Error](err)
-	if !ok || ledgerErr.Kind != directory.KindConflict || ledgerErr.Field != attribute {
+	if !isConflictOn(attribute, err) {
 		return err
 	}
 	detail := "is already taken by another " + kind.String()
@@ -216,6 +215,11 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 		detail = "is already taken by a user who was not provisioned through SCIM. An organization owner can either rename that user or convert the account to SCIM with: domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
 	}
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
+}
+
+func isConflictOn(attribute string, err error) bool {
+	ledgerErr, ok := errors.AsType[*directory.Error](err)
+	return ok && ledgerErr.Kind == directory.KindConflict && ledgerErr.Field == attribute
 }
 
 // findByUniqueName looks up a user by userName or a group by displayName. It also finds resources that are hidden from
