@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-func TestDecide_ranksEvidence(t *testing.T) {
+func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 	l := newLedger(t)
 	scim := directory.SourceSCIM
 	invited := directory.SourceInvited
@@ -74,7 +74,7 @@ func TestDecide_ranksEvidence(t *testing.T) {
 		{"second address, second domain", verified("second@acme.test"), "mail", 0},
 		{"address is the userName", verified("name@acme.example"), "Name@acme.example", 0},
 		{"address that is not verified", Identity{Emails: []string{"mail@acme.example"}}, "", NotProvisioned},
-		{"address shared by two users", verified("shared@acme.example"), "", NotProvisioned},
+		{"address shared by two users", verified("shared@acme.example"), "", Ambiguous},
 		{"address of an invited user", verified("guest@acme.example"), "guest@acme.example", 0},
 		{"name of an invited user", named("guest@acme.example"), "", NotProvisioned},
 		{
@@ -176,6 +176,40 @@ func TestDecide_trustsConnectionOnlyForItsDomains(t *testing.T) {
 			if got := Decide(l.FSM.View(), &withJIT, &test.id); (got.NewUser != nil) != (test.id.Emails[0] == "new-moved@acme.test") {
 				t.Errorf("%s: just-in-time user: %+v", name, got)
 			}
+		}
+	}
+}
+
+func TestDecide_namesTheRuleAndTheCauseOfAHold(t *testing.T) {
+	l := newJustInTimeLedger(t)
+	for _, name := range []string{"ann", "bob", "cat", "dan", "eve"} {
+		l.addUser(directory.SourceSCIM, name, "id-"+name, name != "dan", name+"@acme.example")
+	}
+	l.addUser(directory.SourceSCIM, "cy", "", true, "cy@agency.example")
+	l.openSession("bob", "sub-bob")
+	l.mustApply(&command.BlockUser{ID: "eve", Blocked: true})
+	conn, _ := l.FSM.View().Connection(connection)
+	for name, test := range map[string]struct {
+		id, login, address string
+		rule               directory.Rule
+		cause              directory.HoldCause
+	}{
+		"blocked user":               {id: "id-eve", rule: directory.RuleLimits},
+		"externalId":                 {id: "id-ann", address: "cat@acme.example", rule: directory.RuleDirectory},
+		"linked account":             {id: "sub-bob", address: "cat@acme.example", rule: directory.RuleKnownAccount},
+		"leaver":                     {id: "id-dan", address: "new@acme.example", rule: directory.RuleLeaver},
+		"address":                    {id: "new", address: "cat@acme.example", rule: directory.RuleNames},
+		"nobody":                     {id: "new", address: "new@acme.example", rule: directory.RuleNewcomer},
+		"second account":             {"new", "", "bob@acme.example", directory.RuleHeld, directory.HoldNewAccount},
+		"names of two users":         {"new", "ann", "cat@acme.example", directory.RuleHeld, directory.HoldConflictingNames},
+		"leaver as a colleague":      {"id-dan", "", "cat@acme.example", directory.RuleHeld, directory.HoldLeaver},
+		"address outside the domain": {"new", "", "cy@agency.example", directory.RuleHeld, directory.HoldOutsideDomains},
+	} {
+		id := Identity{
+			IDs: sub(test.id), ExternalID: test.id, UserNames: []string{test.login}, Emails: []string{test.address}, EmailVerified: true,
+		}
+		if got := Decide(l.FSM.View(), conn, &id); got.Rule != test.rule || got.Cause != test.cause {
+			t.Errorf("%s: got the rule %q and the cause %q, want %q and %q", name, got.Rule, got.Cause, test.rule, test.cause)
 		}
 	}
 }

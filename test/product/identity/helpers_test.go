@@ -2,12 +2,17 @@ package identity_test
 
 import (
 	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/beevik/etree"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
 	"domicile/internal/seal"
 	"domicile/oidc"
@@ -21,6 +26,9 @@ type workforce struct {
 	*regiontest.SAMLOrg
 	tenant *regiontest.Tenant
 	isSAML bool
+
+	startsWithAddress bool             // whether people enter their address, which chooses among several connections
+	page              regiontest.Reply // where the last sign-in ended
 }
 
 // idpAccount is an account at either identity provider.
@@ -92,14 +100,19 @@ func (w *workforce) signInWith(a idpAccount) string {
 	w.T.Helper()
 	b := w.NewBrowser()
 	if w.isSAML {
-		w.AnswerSAML(b, w.StartSAML(b), a.fillResponse)
+		w.page = w.AnswerSAML(b, w.StartSAML(b), a.fillResponse)
 	} else {
 		claims := map[string]any{"email": nil, "name": nil, "preferred_username": nil}
 		for name, value := range a.values("preferred_username", a.nameID) {
 			claims[name] = value
 		}
 		w.tenant.AddIdPUser(a.id, "login@idp.example", claims)
-		w.tenant.SignInViaOrgLink(b, "login@idp.example")
+		start := url.Values{"organization": {w.Slug}}
+		if w.startsWithAddress {
+			start = url.Values{"email": {a.email}}
+		}
+		authURL, _ := w.StartSignIn(b, start)
+		w.page = w.Get(b, w.AuthenticateAtIdP(b, authURL, "login@idp.example"))
 		w.tenant.Provider.RemoveUser(a.id)
 	}
 	return cmp.Or(string(w.SessionUserID(b)), w.LastSAMLReason())
@@ -136,15 +149,77 @@ func withQualifier(qualifier string) func(*samltest.Response) {
 	}
 }
 
-// want checks the user's ID, or the reason for the refusal.
+// want checks the user's ID, the oidc.Reason for the refusal, or the directory.HoldCause of the hold.
 func (w *workforce) want(want any, a idpAccount) {
 	w.T.Helper()
-	if reason, ok := want.(oidc.Reason); ok {
-		want = string(reason)
+	got := w.signInWith(a)
+	if got == string(oidc.ReasonHeld) && want != oidc.ReasonHeld {
+		got = "held: " + w.holdOf(a).Cause
 	}
-	if got := w.signInWith(a); got != want {
+	if cause, ok := want.(directory.HoldCause); ok {
+		want = "held: " + cause.String()
+	}
+	if got != fmt.Sprint(want) {
 		w.T.Errorf("the sign-in of %+v gave %s, want %s", a, got, want)
 	}
+}
+
+// wantAfterAnswer checks that a sign-in is held, and that it succeeds once an owner has said that the account is the user's.
+func (w *workforce) wantAfterAnswer(cause directory.HoldCause, user string, a idpAccount) {
+	w.T.Helper()
+	w.want(cause, a)
+	w.answer(w.holdOf(a), api.HoldAnswer{Answer: "same_person", User: user})
+	w.want(user, a)
+}
+
+// wantNewUserAfterAnswer checks that a sign-in is held, and that the answer "different person" gives the account a user.
+func (w *workforce) wantNewUserAfterAnswer(cause directory.HoldCause, a idpAccount) string {
+	w.T.Helper()
+	w.want(cause, a)
+	answered := w.answer(w.holdOf(a), api.HoldAnswer{Answer: "different_person"})
+	if !answered.Created {
+		w.T.Fatalf("the answer about %+v gave %+v, want a new user", a, answered)
+	}
+	w.want(answered.User, a)
+	return answered.User
+}
+
+func (w *workforce) holds() []api.Hold {
+	w.T.Helper()
+	var list api.Holds
+	w.Call("GET", "/held-sign-ins", "", &list)
+	return list.Holds
+}
+
+// holdOf returns the open question about an account, or about the unconfirmed user who has its address.
+func (w *workforce) holdOf(a idpAccount) api.Hold {
+	w.T.Helper()
+	holds := w.holds()
+	for _, hold := range holds {
+		_, value, _ := strings.Cut(hold.Account.Subject, ":")
+		isAccount := slices.Contains([]string{hold.Account.Subject, value}, cmp.Or(a.extra["uid"], a.id, a.nameID))
+		if isAccount || (hold.Account.Subject == "" && hold.Account.Email == a.email) {
+			return hold
+		}
+	}
+	w.T.Fatalf("no question is about %+v: %+v", a, holds)
+	return api.Hold{}
+}
+
+func (w *workforce) answerRequest(hold api.Hold, answer api.HoldAnswer) regiontest.AdminRequest {
+	answer.Version = hold.Version
+	return regiontest.AdminRequest{Method: "POST", Path: w.Path + "/held-sign-ins/" + hold.ID + "/resolve", Body: toJSON(answer)}
+}
+
+func (w *workforce) answer(hold api.Hold, answer api.HoldAnswer) api.HoldAnswered {
+	w.T.Helper()
+	return regiontest.FetchJSON[api.HoldAnswered](w.AdminEnv, w.answerRequest(hold, answer))
+}
+
+func (w *workforce) access(user string) (access api.UserAccess) {
+	w.T.Helper()
+	w.Call("GET", "/users/"+user+"/access", "", &access)
+	return access
 }
 
 // wantNewUser checks that a sign-in creates a user, and returns the user's ID.

@@ -12,16 +12,16 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-func TestIdentity_nameIDOutlastsSeveralAddresses(t *testing.T) {
+func TestIdentity_eachNewAddressOfANameIDNeedsAnAnswer(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	ann := w.wantNewUser(idpAccount{nameID: "ann@acme.example", email: "ann@acme.example"})
 	for _, address := range []string{"ann.lee@acme.example", "ann.roe@acme.example", "ann@acme.example"} {
-		w.want(ann, idpAccount{nameID: "ann@acme.example", email: address})
+		w.wantAfterAnswer(directory.HoldChangedNames, ann, idpAccount{nameID: "ann@acme.example", email: address})
 	}
 }
 
-func TestIdentity_nameIDWithAnotherNameAndAddressIsRefused(t *testing.T) {
+func TestIdentity_nameIDWithAnotherAddressIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w := newWorkforce(t, true)
@@ -29,12 +29,12 @@ func TestIdentity_nameIDWithAnotherNameAndAddressIsRefused(t *testing.T) {
 		if !byOldRelease {
 			w.want(ann, idpAccount{nameID: "aroe", email: "ann.lee@acme.example"}) // the NameID is no longer persistent
 		}
-		w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "aroe", email: "alice@acme.example", name: "Alice Roe"})
-		w.want(ann, idpAccount{nameID: "aroe", email: "ann.ng@acme.example", name: "Ng, Ann"})
+		w.want(directory.HoldChangedNames, idpAccount{nameID: "aroe", email: "alice@acme.example", name: "Alice Roe"})
+		w.wantAfterAnswer(directory.HoldChangedNames, ann, idpAccount{nameID: "aroe", email: "ann.ng@acme.example", name: "Ng, Ann"})
 	})
 }
 
-func TestIdentity_recreatedSAMLConnectionMayHaveNewNameIDs(t *testing.T) {
+func TestIdentity_newNameIDAtARecreatedSAMLConnectionIsHeld(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	ann := w.wantNewUser(idpAccount{id: "p1", email: "ann@acme.example", name: "Ann"})
@@ -44,7 +44,7 @@ func TestIdentity_recreatedSAMLConnectionMayHaveNewNameIDs(t *testing.T) {
 	again := command.NewPutConnection(old)
 	again.ExpectVersion = 0
 	w.tenant.Propose(again)
-	w.want(ann, idpAccount{id: "p2", email: "ann@acme.example", name: "Ann"})
+	w.wantAfterAnswer(directory.HoldNewAccount, ann, idpAccount{id: "p2", email: "ann@acme.example", name: "Ann"})
 }
 
 func TestIdentity_invitedUsersNewAddressIsRemembered(t *testing.T) {
@@ -58,31 +58,31 @@ func TestIdentity_invitedUsersNewAddressIsRemembered(t *testing.T) {
 		w.want(users[name], idpAccount{id: name, email: name + ".new@acme.example"})
 	}
 	w.deactivate(users["lea"])
-	w.want(oidc.ReasonInactive, idpAccount{id: "recreated", email: "lea.new@acme.example"})
+	w.want(directory.HoldLeaver, idpAccount{id: "recreated", email: "lea.new@acme.example"})
 	w.useSAML("")
 	w.want(oidc.ReasonInactive, idpAccount{id: "p0", email: "lea.new@acme.example"})
-	w.want(oidc.ReasonDifferentAccount, idpAccount{id: "p1", email: "ann@acme.example"})
-	w.want(oidc.ReasonNewcomerTaken, idpAccount{id: "p2", email: "ann.new@acme.example"})
+	w.want(directory.HoldNewAccount, idpAccount{id: "p1", email: "ann@acme.example"})
+	w.want(directory.HoldConflictingNames, idpAccount{id: "p2", email: "ann.new@acme.example"})
 	w.Call("PATCH", "/users/"+users["ann"], `{"email":"ann.new@acme.example"}`, nil)
 	w.want(users["ann"], idpAccount{id: "p2", email: "ann.new@acme.example"})
 }
 
-func TestIdentity_linksFromV019KeepTheirUsers(t *testing.T) {
+func TestIdentity_linksFromV019AreHeldIfNoNameConfirmsThem(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	ann, account := w.addRenamedUser("p1", true)
 	account.response = withQualifier("https://other.example")
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
 
 	bob := w.PutSCIMUser("", true, "e1", "e1@acme.example", "bob@acme.example")
 	w.linkAsOldRelease(bob, "address:bob@acme.example")
-	w.want(bob, idpAccount{nameID: "bob@acme.example", email: "robert@acme.example"})
+	w.wantAfterAnswer(directory.HoldChangedNames, bob, idpAccount{nameID: "bob@acme.example", email: "robert@acme.example"})
 
 	// The account may be the user's or the next holder's, so it gets neither the user nor a new one.
 	cat := string(w.tenant.AddUser(directory.SourceJIT, "cat@acme.example", "cat@acme.example"))
 	w.linkAsOldRelease(cat, "address:cat@acme.example")
 	w.Call("PATCH", "/users/"+cat, `{"email":"cat.new@acme.example"}`, nil)
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "cat@acme.example"})
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "cat@acme.example"})
 	w.want(cat, idpAccount{nameID: "cat.new@acme.example"})
 }
 
@@ -103,11 +103,11 @@ func TestIdentity_internalAddressDoesNotContradictAUserName(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	john := w.PutSCIMUser("", true, "jsmith", "john@acme.example")
-	w.want(oidc.ReasonAmbiguousUser, idpAccount{nameID: "jsmith", email: "jane@corp.local"})
+	w.want(directory.HoldConflictingNames, idpAccount{nameID: "jsmith", email: "jane@corp.local"})
 	w.want(john, idpAccount{nameID: "jsmith", email: "jsmith@corp.local"})
 }
 
-func TestIdentity_invitationToAnAliasDoesNotBlockItsUser(t *testing.T) {
+func TestIdentity_aliasWithAnInvitationIsHeld(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	w.tenant.Propose(&command.CreateUser{
@@ -115,7 +115,7 @@ func TestIdentity_invitationToAnAliasDoesNotBlockItsUser(t *testing.T) {
 		UserFields: regiontest.NewUserFields("ann.lee@acme.example", true, "ann.lee@acme.example"),
 	})
 	ann := w.PutSCIMUser("", true, "alee@acme.example", "alee@acme.example", "ann.lee@acme.example")
-	w.want(ann, idpAccount{id: "a", nameID: "alee@acme.example", email: "ann.lee@acme.example"})
+	w.wantAfterAnswer(directory.HoldConflictingNames, ann, idpAccount{id: "a", nameID: "alee@acme.example", email: "ann.lee@acme.example"})
 }
 
 func TestIdentity_leaversFormerAddressIsFreeForAnotherAccount(t *testing.T) {
@@ -132,10 +132,10 @@ func TestIdentity_sameIDFromAnotherIssuerIdentifiesNobody(t *testing.T) {
 	w := newWorkforce(t, false)
 	w.wantNewUser(idpAccount{id: "00u-0123456789abcdef", email: "ann@acme.example"})
 	w.useSAML("")
-	w.want(oidc.ReasonNewcomerTaken, idpAccount{id: "00u-0123456789abcdef", email: "bob@acme.example"})
+	w.want(directory.HoldConflictingNames, idpAccount{id: "00u-0123456789abcdef", email: "bob@acme.example"})
 }
 
-func TestIdentity_removingADuplicateLeadsToTheProvisionedUser(t *testing.T) {
+func TestIdentity_accountOfARemovedDuplicateCanGetTheProvisionedUser(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	for name, remove := range map[string]func(string){
@@ -147,7 +147,9 @@ func TestIdentity_removingADuplicateLeadsToTheProvisionedUser(t *testing.T) {
 		account.email = name + ".new@acme.example"
 		provisioned := w.PutSCIMUser("", true, account.email, account.email)
 		w.Ledger.Clock.Advance(time.Second)
-		remove(duplicate)
+		if remove(duplicate); name == "deleted" { // The deleted user may have been a leaver.
+			w.wantAfterAnswer(directory.HoldLeaver, provisioned, account)
+		}
 		w.want(provisioned, account)
 	}
 }
@@ -162,7 +164,7 @@ func TestIdentity_unlinkedLeaverStaysOut(t *testing.T) {
 	w.want(oidc.ReasonInactive, renamed)
 }
 
-func TestIdentity_returningToAClientKeepsUsersWithPairwiseSubjects(t *testing.T) {
+func TestIdentity_returningToAClientHoldsOnlyUsersWhomItHasNotSeen(t *testing.T) {
 	t.Parallel()
 	w, first := newWorkforce(t, false), idpAccount{id: "ann-1", email: "ann@acme.example"}
 	ann := w.wantNewUser(first)
@@ -170,7 +172,7 @@ func TestIdentity_returningToAClientKeepsUsersWithPairwiseSubjects(t *testing.T)
 	bob := w.wantNewUser(idpAccount{id: "bob-2", email: "bob@acme.example"})
 	w.useClient("first")
 	w.want(ann, first)
-	w.want(bob, idpAccount{id: "bob-1", email: "bob@acme.example"})
+	w.wantAfterAnswer(directory.HoldNewAccount, bob, idpAccount{id: "bob-1", email: "bob@acme.example"})
 }
 
 func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
@@ -182,7 +184,7 @@ func TestJustInTime_ownersEditFromV019Stays(t *testing.T) {
 		t.Errorf("the address is %s", w.user(ann).Email())
 	}
 	w.useSAML("")
-	w.want(oidc.ReasonNewcomerTaken, account)
+	w.want(directory.HoldConflictingNames, account)
 }
 
 func TestIdentity_erasureRemovesTheAccountsAddressFromTheLog(t *testing.T) {
@@ -207,7 +209,7 @@ func TestIdentity_deletedUsersExternalIDTakesNoEarlierInvitation(t *testing.T) {
 	w.tenant.AddUser(directory.SourceInvited, "dan@acme.example", "dan@acme.example")
 	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(cat)
-	w.want(oidc.ReasonInactive, idpAccount{id: "c", email: "dan@acme.example"})
+	w.want(directory.HoldLeaver, idpAccount{id: "c", email: "dan@acme.example"})
 }
 
 func TestIdentity_leaverOfAnotherConnectionStaysOutByALongName(t *testing.T) {
@@ -245,11 +247,11 @@ func TestIdentity_sharedExternalIDRulesOutOtherUsers(t *testing.T) {
 		twin = w.PutSCIMUser("", true, name, name+"@acme.example")
 		w.edit(twin, func(f *command.UserFields) { f.ExternalID = "b" })
 	}
-	w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "b", email: "ann@acme.example"})
+	w.want(directory.HoldConflictingNames, idpAccount{id: "b", email: "ann@acme.example"})
 	w.want(twin, idpAccount{id: "b", email: "robert@acme.example"})
 }
 
-func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.T) {
+func TestIdentity_displayNameDoesNotConfirmANewAddressOfAnOldLink(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	person, ann := directory.Person{UserName: "ann@acme.example", DisplayName: "AnnLee", Email: "ann@acme.example"}, seal.NewID()
@@ -258,7 +260,7 @@ func TestIdentity_nameThatAnOldReleaseStoredWithoutItsSpaceIsTheSame(t *testing.
 		Emails: []string{person.Email}, Attributes: person.Document(),
 	}})
 	w.linkAsOldRelease(ann, "name:alee")
-	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example", name: "Ann\u00a0Lee"})
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example", name: "Ann\u00a0Lee"})
 }
 
 func TestIdentity_formerAddressDoesNotMoveALinkToAnotherNameID(t *testing.T) {
@@ -267,11 +269,11 @@ func TestIdentity_formerAddressDoesNotMoveALinkToAnotherNameID(t *testing.T) {
 	bob := w.PutSCIMUser("", true, "1002", "bob@acme.example")
 	w.want(bob, idpAccount{nameID: "1001", email: "bob@acme.example"})
 	w.PutSCIMUser(bob, true, "1002", "robert@acme.example")
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1002", email: "bob@acme.example"})
+	w.want(directory.HoldConflictingNames, idpAccount{nameID: "1002", email: "bob@acme.example"})
 	w.want(bob, idpAccount{nameID: "1001", email: "robert@acme.example"})
 }
 
-func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *testing.T) {
+func TestIdentity_linkByAFormerNameIsHeldWhenTheUserMovesToAnotherConnection(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "bob"}
 	w.addParentConnection()
@@ -279,11 +281,11 @@ func TestIdentity_linkByAFormerNameEndsWhenTheUserMovesToAnotherConnection(t *te
 	withAddress := idpAccount{nameID: "bob", email: "bob@acme.example"}
 	w.want(bob, withAddress)
 	w.PutSCIMUser(bob, true, "rlee", "rlee@parent.example")
-	w.want(oidc.ReasonLinkConflict, withAddress)
-	w.want(oidc.ReasonNewcomerNoEmail, account)
+	w.want(directory.HoldChangedNames, withAddress)
+	w.want(directory.HoldChangedNames, account)
 }
 
-func TestIdentity_aliasOfAUserWhoMovedToAnotherConnectionNeedsTheirName(t *testing.T) {
+func TestIdentity_aliasOfAUserWhoMovedToAnotherConnectionIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	for name, account := range map[string]idpAccount{
 		"address":         {nameID: "bob@acme.example", email: "bob@acme.example"},
@@ -298,16 +300,16 @@ func TestIdentity_aliasOfAUserWhoMovedToAnotherConnectionNeedsTheirName(t *testi
 			w.want(bob, account)
 			w.moveBobToParent(bob)
 			for _, account.name = range []string{"", "Bob Roe", "bob"} {
-				w.want(oidc.ReasonLinkConflict, account)
+				w.want(directory.HoldChangedNames, account)
 			}
 			account.name = "Bob Lee"
-			w.want(bob, account)
+			w.wantAfterAnswer(directory.HoldChangedNames, bob, account)
 			w.want(bob, idpAccount{nameID: account.nameID, email: "rlee@parent.example"})
 		})
 	}
 }
 
-func TestIdentity_aliasOfAUserWhoMayNotHaveMovedRefusesOnlyAnotherName(t *testing.T) {
+func TestIdentity_aliasOfAUserWhoMayNotHaveMovedIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		nameID                         string
@@ -332,21 +334,19 @@ func TestIdentity_aliasOfAUserWhoMayNotHaveMovedRefusesOnlyAnotherName(t *testin
 			}
 			w.want(bob, account)
 			w.moveBobToParent(bob)
-			for _, account.name = range []string{"", "Bob Lee", "Bob M. Lee"} {
-				w.want(bob, account)
+			for _, account.name = range []string{"", "Bob Lee", "Bob M. Lee", "Bob Roe"} {
+				w.want(directory.HoldChangedNames, account)
 			}
-			account.name = "Bob Roe"
-			w.want(oidc.ReasonLinkConflict, account)
 		})
 	}
 }
 
-func TestIdentity_formerAddressOfAUserWhomAnOwnerMovedToAnotherConnectionIsRefused(t *testing.T) {
+func TestIdentity_formerAddressOfAUserWhomAnOwnerMovedToAnotherConnectionIsHeld(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "bob", email: "bob@acme.example"}
 	w.addParentConnection()
 	w.Call("PATCH", "/users/"+w.wantNewUser(account), `{"email":"rlee@parent.example"}`, nil)
-	w.want(oidc.ReasonLinkConflict, account)
+	w.want(directory.HoldChangedNames, account)
 }
 
 // moveBobToParent gives a user an address at parent.example, and keeps bob@ as an alias.
@@ -357,13 +357,13 @@ func (w *workforce) moveBobToParent(id string) {
 	})
 }
 
-func TestIdentity_leaverAtAnotherConnectionLosesTheJustInTimeUserToo(t *testing.T) {
+func TestIdentity_leaverAtAnotherConnectionIsHeldAsTheJustInTimeUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	w.addParentConnection()
 	w.wantNewUser(account)
 	w.deactivate(w.provision("bob@parent.example", account.id, "bob@parent.example"))
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 }
 
 // addParentConnection adds the domain parent.example, with a connection of its own.

@@ -13,12 +13,12 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-func TestIdentity_addressOutranksAnEqualUserName(t *testing.T) {
+func TestIdentity_addressAndUserNameOfTwoUsersAreHeld(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		ann := w.PutSCIMUser("", true, "1001", "ann@acme.example")
 		bob := idpAccount{id: "1001", nameID: "1001", email: "bob@acme.example"}
-		w.want(oidc.ReasonAmbiguousUser, bob)
-		w.want(w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), bob)
+		w.want(directory.HoldConflictingNames, bob)
+		w.wantAfterAnswer(directory.HoldConflictingNames, w.PutSCIMUser("", true, "bob@acme.example", "bob@acme.example"), bob)
 		w.want(ann, idpAccount{id: "ann", email: "ann@acme.example"})
 	})
 }
@@ -28,8 +28,8 @@ func TestIdentity_equalNameIDTakesNoLinkedUser(t *testing.T) {
 	w := newWorkforce(t, true)
 	ann, account := w.PutSCIMUser("", true, "1001", "ann@acme.example"), idpAccount{nameID: "aroe", email: "ann@acme.example"}
 	w.want(ann, account)
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "1001"})
-	w.wantNewUser(idpAccount{nameID: "1001", email: "bob@acme.example"})
+	w.want(directory.HoldNewAccount, idpAccount{nameID: "1001"})
+	w.wantNewUserAfterAnswer(directory.HoldConflictingNames, idpAccount{nameID: "1001", email: "bob@acme.example"})
 	w.want(ann, account)
 }
 
@@ -62,8 +62,8 @@ func TestIdentity_aliasMatchesOnlyIfNoOtherUserHadIt(t *testing.T) {
 			"a@acme.example")
 		w.want(oidc.ReasonInactive, account)
 		w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(bob)})
-		w.want(oidc.ReasonAmbiguousUser, account)
-		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "c", email: "cat@acme.example"})
+		w.want(directory.HoldConflictingNames, account)
+		w.want(directory.HoldConflictingNames, idpAccount{id: "c", email: "cat@acme.example"})
 		w.want(ann, idpAccount{id: "a", email: "a@acme.example"})
 	})
 }
@@ -81,7 +81,7 @@ func TestIdentity_nextHolderOfANameIDIsNotThePreviousOne(t *testing.T) {
 	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
 	w.PutSCIMUser(john, true, "john.smith", "john@acme.example")
 	w.want(john, idpAccount{nameID: "jsmith", email: "john@acme.example"})
-	w.wantNewUser(idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.wantNewUserAfterAnswer(directory.HoldChangedNames, idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 	w.want(john, idpAccount{nameID: "john.smith", email: "john@acme.example"})
 }
 
@@ -93,8 +93,8 @@ func TestIdentity_provisionedUserWithFormerAddressAndNameIDIsNotTheUnmanagedUser
 	dan := w.wantNewUser(old)
 	w.Call("PATCH", "/users/"+dan, `{"email":"dan.roe@acme.example"}`, nil)
 	w.PutSCIMUser(other, true, "e1", "dan@acme.example")
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"})
-	w.want(dan, old) // The owner's change may be ahead of the identity provider.
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"})
+	w.wantAfterAnswer(directory.HoldChangedNames, dan, old) // The owner's change may be ahead of the identity provider.
 }
 
 // A link from v0.19 records nothing about its account until the next sign-in.
@@ -113,16 +113,16 @@ func TestIdentity_unusedOldLinkDoesNotPassToNextHolderOfAddress(t *testing.T) {
 				w.Call("PATCH", "/users/"+ann, `{"email":"ann.roe@acme.example"}`, nil)
 			}
 			w.edit(ann, func(f *command.UserFields) { f.DisplayName = "Ann Roe" })
-			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Annika Lee"})
+			w.want(directory.HoldChangedNames, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Annika Lee"})
 			w.PutSCIMUser("", true, "e2", "ann@acme.example")
-			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example"})
-			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Ann Smith"})
+			w.want(directory.HoldChangedNames, idpAccount{nameID: "ann", email: "ann@acme.example"})
+			w.want(directory.HoldChangedNames, idpAccount{nameID: "ann", email: "ann@acme.example", name: "Ann Smith"})
 			w.want(ann, idpAccount{nameID: "ann", email: "ann.roe@acme.example"})
 		})
 	}
 }
 
-func TestIdentity_nextHolderOfAddressStaysRefusedAfterLeaving(t *testing.T) {
+func TestIdentity_nextHolderOfAddressStaysHeldAfterLeaving(t *testing.T) {
 	t.Parallel()
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		for name, provisioned := range map[string]bool{"unmanaged user": false, "provisioned user": true} {
@@ -148,13 +148,13 @@ func TestIdentity_nextHolderOfAddressStaysRefusedAfterLeaving(t *testing.T) {
 					w.Call("PATCH", "/users/"+ann, `{"email":"ann.roe@acme.example"}`, nil)
 				}
 				next, account := w.PutSCIMUser("", true, "e2", old.email), idpAccount{nameID: "ann", email: old.email, name: "Ann Smith"}
-				w.want(oidc.ReasonLinkConflict, account)
+				w.want(directory.HoldChangedNames, account)
 				w.deactivate(next)
-				w.want(oidc.ReasonLinkConflict, account)
+				w.want(directory.HoldChangedNames, account)
 				w.PutSCIMUser(next, false, "deleted-e2")
-				w.want(oidc.ReasonLinkConflict, account)
+				w.want(directory.HoldChangedNames, account)
 				w.deleteUser(next)
-				w.want(oidc.ReasonLinkConflict, account)
+				w.want(directory.HoldChangedNames, account)
 				w.want(ann, idpAccount{nameID: "ann", email: "ann.roe@acme.example"})
 			})
 		}
@@ -184,8 +184,8 @@ func TestIdentity_formerAddressDoesNotPassLinkToAnyNextHolder(t *testing.T) {
 			w.want(dan, old)
 			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
 			test.reassign(w, older)
-			w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: test.sentName})
-			w.want(dan, old)
+			w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email, name: test.sentName})
+			w.wantAfterAnswer(directory.HoldChangedNames, dan, old)
 		})
 	}
 }
@@ -208,47 +208,48 @@ func TestIdentity_aliasDoesNotPassLinkToNextHolderOfAddress(t *testing.T) {
 			older, dan := w.PutSCIMUser("", true, "e0", "ann@acme.example"), w.PutSCIMUser("", true, "e1", old.email)
 			w.want(dan, old)
 			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example", old.email)
-			w.want(dan, idpAccount{nameID: "dan", email: old.email})
+			w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email})
 			reassign(w, older)
 			for _, sentName := range []string{"", "Dan Smith", "Danielle Lee"} {
-				w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: sentName})
+				w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email, name: sentName})
 			}
-			w.want(dan, old)
+			w.wantAfterAnswer(directory.HoldChangedNames, dan, old)
 			w.want(dan, idpAccount{nameID: "dan", email: "dan.roe@acme.example"})
 		})
 	}
 }
 
-func TestIdentity_aliasDoesNotPassLinkToAnotherGivenName(t *testing.T) {
+func TestIdentity_formerAddressThatIsAnAliasIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	w, old := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Roe"}
 	dan := w.PutSCIMUser("", true, "dan", old.email)
 	w.want(dan, old)
 	w.PutSCIMUser(dan, true, "droe", "dan.roe@acme.example", old.email)
 	w.edit(dan, func(f *command.UserFields) { f.DisplayName = old.name })
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email, name: "Danielle Lee"})
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email, name: "Danielle Lee"})
 	var invited struct{ ID string }
 	w.Call("POST", "/users", `{"email":"dan@acme.example","display_name":"Dan Smith"}`, &invited)
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email})
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email})
 	w.deleteUser(invited.ID)
-	w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "dan", email: old.email})
-	w.want(dan, old)
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "dan", email: old.email})
+	w.wantAfterAnswer(directory.HoldChangedNames, dan, old)
 }
 
-func TestIdentity_linkWithoutANameIsComparedWithTheDisplayName(t *testing.T) {
+func TestIdentity_oldLinkWithAFormerAddressIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
-	for displayName, accepted := range map[string]string{"Dan Roe": "Dan Smith", "Admin Dan Roe": "Dan Roe", "Dan M. Roe": "Dr. Dan M. Roe", "Dan Danielle": "Dan"} {
+	similarNames := map[string]string{"Dan Roe": "Dan Smith", "Admin Dan Roe": "Dan Roe", "Dan M. Roe": "Dr. Dan M. Roe", "Dan Danielle": "Dan"}
+	for displayName, similar := range similarNames {
 		w, next := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"}
 		dan := w.PutSCIMUser("", true, "e1", next.email)
 		w.linkAsOldRelease(dan, directory.SubjectName+"dan")
 		w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example", next.email)
 		w.edit(dan, func(f *command.UserFields) { f.DisplayName = displayName })
-		w.want(oidc.ReasonLinkConflict, next)
-		w.want(dan, idpAccount{nameID: "dan", email: next.email, name: accepted})
+		w.want(directory.HoldChangedNames, next)
+		w.wantAfterAnswer(directory.HoldChangedNames, dan, idpAccount{nameID: "dan", email: next.email, name: similar})
 	}
 }
 
-func TestIdentity_aliasDoesNotPassLinkToHolderWhoseNameIsSent(t *testing.T) {
+func TestIdentity_aliasThatAnotherUserHasIsHeldWhoeversNameIsSent(t *testing.T) {
 	t.Parallel()
 	for userName, isOlder := range map[string]bool{"dan": false, "e1": true} {
 		w, next, holder := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Dan Lee"}, ""
@@ -259,21 +260,21 @@ func TestIdentity_aliasDoesNotPassLinkToHolderWhoseNameIsSent(t *testing.T) {
 		w.linkAsOldRelease(dan, directory.SubjectName+"dan")
 		w.edit(w.PutSCIMUser(dan, true, userName, "dan.roe@acme.example", next.email), func(f *command.UserFields) { f.DisplayName = "Dan Roe" })
 		w.edit(w.PutSCIMUser(holder, true, "e2", next.email, "lee@acme.example"), func(f *command.UserFields) { f.DisplayName = next.name })
-		w.want(oidc.ReasonLinkConflict, next)
-		w.want(dan, idpAccount{nameID: "dan", email: next.email, name: "Dan Roe"})
+		w.want(directory.HoldChangedNames, next)
+		w.wantAfterAnswer(directory.HoldChangedNames, dan, idpAccount{nameID: "dan", email: next.email, name: "Dan Roe"})
 	}
 }
 
-func TestIdentity_newUserNameOfAnOlderUserDoesNotLockOutUserWithAlias(t *testing.T) {
+func TestIdentity_aliasThatIsAnOlderUsersAddressNeedsAnAnswer(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "ann-admin", email: "ann@acme.example"}
 	ann, admin := w.PutSCIMUser("", true, "e0", account.email), w.PutSCIMUser("", true, "e1", "ann-admin@acme.example", account.email)
 	w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
 	w.PutSCIMUser(ann, true, "e2", account.email)
-	w.want(admin, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, admin, account)
 }
 
-func TestIdentity_nextHolderOfAddressStaysRefusedAfterARename(t *testing.T) {
+func TestIdentity_nextHolderOfAddressStaysHeldAfterARename(t *testing.T) {
 	t.Parallel()
 	const address = "dan@acme.example"
 	for name, test := range map[string]struct {
@@ -295,23 +296,23 @@ func TestIdentity_nextHolderOfAddressStaysRefusedAfterARename(t *testing.T) {
 			w.want(dan, account)
 			w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
 			w.PutSCIMUser(w.PutSCIMUser(next, true, "e2", address), test.active, "e2", test.emails...)
-			w.want(oidc.ReasonLinkConflict, account)
+			w.want(directory.HoldChangedNames, account)
 		})
 	}
 }
 
 // After a restore from an old backup, the next holder can sign in before SCIM sends the changes again.
-func TestIdentity_nextHolderWhoSignedInEarlyIsRefusedOnceProvisioned(t *testing.T) {
+func TestIdentity_nextHolderWhoSignedInEarlyIsHeldOnceProvisioned(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "dan", email: "dan@acme.example", name: "Danielle Lee"}
 	dan := w.PutSCIMUser("", true, "e1", account.email)
 	w.want(dan, account)
 	w.PutSCIMUser(dan, true, "e1", "dan.roe@acme.example")
 	w.edit(w.PutSCIMUser("", true, "e2", account.email), func(f *command.UserFields) { f.DisplayName = account.name })
-	w.want(oidc.ReasonLinkConflict, account)
+	w.want(directory.HoldChangedNames, account)
 }
 
-func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
+func TestIdentity_secondAccountWithAnOlderUsersAddressNeedsOneAnswer(t *testing.T) {
 	t.Parallel()
 	for _, userName := range []string{"ann-admin", "ann-admin@acme.example"} {
 		for _, sentName := range []string{"", "Ann Lee"} {
@@ -321,13 +322,13 @@ func TestIdentity_secondAccountKeepsSharingAnOlderUsersAddress(t *testing.T) {
 			w.edit(admin, func(f *command.UserFields) { f.DisplayName = "Admin Ann Lee" })
 			w.linkAsOldRelease(admin, directory.SubjectName+"ann-admin")
 			w.edit(ann, func(f *command.UserFields) { f.DisplayName = "Ann Lee" })
-			w.want(admin, account)
+			w.wantAfterAnswer(directory.HoldChangedNames, admin, account)
 			w.want(admin, account)
 		}
 	}
 }
 
-func TestIdentity_newerUserDoesNotLockOutUserWithTheSameAlias(t *testing.T) {
+func TestIdentity_aliasThatANewerUserGetsNeedsAnAnswer(t *testing.T) {
 	t.Parallel()
 	const alias = "it@acme.example"
 	for userName, newer := range map[string][]string{"dan": {alias}, "e1": {"eve@acme.example", alias}} {
@@ -335,28 +336,28 @@ func TestIdentity_newerUserDoesNotLockOutUserWithTheSameAlias(t *testing.T) {
 		dan := w.PutSCIMUser("", true, userName, "dan@acme.example", alias)
 		w.want(dan, account)
 		w.PutSCIMUser("", true, "e2", newer...)
-		w.want(dan, account)
+		w.wantAfterAnswer(directory.HoldChangedNames, dan, account)
 	}
 }
 
-func TestIdentity_updateOfAnEarlierLeaverDoesNotLockOutUserWithAlias(t *testing.T) {
+func TestIdentity_aliasThatAnEarlierLeaverHasNeedsAnAnswer(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
 	leaver, ann := w.PutSCIMUser("", false, "e0", account.email), w.PutSCIMUser("", true, "e1", account.email)
 	w.want(ann, account)
 	w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example", account.email)
 	w.edit(leaver, func(f *command.UserFields) { f.DisplayName = "Old One" })
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
 }
 
-func TestIdentity_earlierHolderOfAddressDoesNotLockOutRenamedUser(t *testing.T) {
+func TestIdentity_formerAddressThatAnEarlierLeaverHasNeedsAnAnswer(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "ann", email: "ann@acme.example"}
 	w.PutSCIMUser("", false, "e0", account.email)
 	ann := w.PutSCIMUser("", true, "e1", account.email)
 	w.want(ann, account)
 	w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
 }
 
 func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
@@ -367,7 +368,7 @@ func TestIdentity_linkByAddressFollowsAnOwnersChange(t *testing.T) {
 			ann := w.wantNewUser(old)
 			w.Call("PATCH", "/users/"+ann, `{"email":"ann.lee@acme.example"}`, nil)
 			if newcomerFirst {
-				w.wantNewUser(old)
+				w.wantNewUserAfterAnswer(directory.HoldChangedNames, old)
 			}
 			if w.want(ann, idpAccount{nameID: "ann.lee@acme.example"}); !newcomerFirst {
 				w.wantNewUser(old)
@@ -418,7 +419,11 @@ func TestIdentity_leaverWhomSCIMRenamesStaysOut(t *testing.T) {
 			w.PutSCIMUser(leaver, true, "deleted-"+name)
 			w.deleteUser(leaver)
 			w.want(oidc.ReasonInactive, account)
-			w.want(w.PutSCIMUser("", true, account.email, account.email), account) // a rehire
+			rehired := w.PutSCIMUser("", true, account.email, account.email)
+			if signedIn { // The account is the leaver's, and no externalId says that the new user is the same person.
+				w.wantAfterAnswer(directory.HoldLeaver, rehired, account)
+			}
+			w.want(rehired, account)
 		}
 	})
 }
@@ -431,11 +436,11 @@ func TestIdentity_leaversAccountTakesNoColleague(t *testing.T) {
 		w.want(ann, idpAccount{id: "a", email: "ann@acme.example"})
 		w.Ledger.Clock.Advance(time.Second)
 		w.deleteUser(ann)
-		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
+		w.want(directory.HoldLeaver, idpAccount{id: "a", email: "bob@acme.example"})
 		w.PutSCIMUser(cat, true, "cat@acme.example", "ann@acme.example")
-		w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "ann@acme.example"})
+		w.want(directory.HoldLeaver, idpAccount{id: "a", email: "ann@acme.example"})
 		w.tenant.Propose(&command.RestoreUser{ID: directory.ResourceID(ann)})
-		w.want(oidc.ReasonAmbiguousUser, idpAccount{id: "a", email: "bob@acme.example"})
+		w.want(directory.HoldConflictingNames, idpAccount{id: "a", email: "bob@acme.example"})
 	})
 }
 
@@ -446,13 +451,13 @@ func TestIdentity_deletedUsersExternalIDTakesNoNewHire(t *testing.T) {
 		w.deleteUser(leaver)
 		hire := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(hire, func(f *command.UserFields) { f.ExternalID = "00u-newbie-0123456789" })
-		w.want(oidc.ReasonInactive, idpAccount{id: "00u-leaver-0123456789", email: "lea@acme.example"})
+		w.want(directory.HoldLeaver, idpAccount{id: "00u-leaver-0123456789", email: "lea@acme.example"})
 		w.want(hire, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
 
 		w.deleteUser(hire)
 		again := w.PutSCIMUser("", true, "lea@acme.example", "lea@acme.example")
 		w.edit(again, func(f *command.UserFields) { f.ExternalID = "nickname" })
-		w.want(again, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
+		w.wantAfterAnswer(directory.HoldLeaver, again, idpAccount{id: "00u-newbie-0123456789", email: "lea@acme.example"})
 	})
 }
 
@@ -483,11 +488,13 @@ func TestIdentity_activeUserIsPreferredToADeactivatedOne(t *testing.T) {
 			old := put(name + "@acme.example")
 			w.want(old, idpAccount{id: c.id, email: name + "@acme.example"})
 			w.deactivate(old)
-			renamed := put(name + ".lee@acme.example")
+			account := idpAccount{id: c.id, email: name + ".lee@acme.example"}
+			renamed := put(account.email)
 			if c.id != c.externalID { // the leaver's nickname may have gone to a new hire
 				w.want(oidc.ReasonInactive, idpAccount{id: c.id, email: name + "@acme.example"})
+				w.wantAfterAnswer(directory.HoldLeaver, renamed, account)
 			}
-			w.want(renamed, idpAccount{id: c.id, email: name + ".lee@acme.example"})
+			w.want(renamed, account)
 		}
 	})
 }
@@ -506,7 +513,7 @@ func TestIdentity_newHireGetsTheAddressOfADeactivatedUser(t *testing.T) {
 	w.want(leaver, account)
 	w.deactivate(leaver)
 	w.want(oidc.ReasonInactive, account)
-	w.want(w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.wantAfterAnswer(directory.HoldLeaver, w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_storedSubjectDecidesAfterAChangeOfClient(t *testing.T) {
@@ -516,14 +523,14 @@ func TestIdentity_storedSubjectDecidesAfterAChangeOfClient(t *testing.T) {
 		ann, account := w.addRenamedUser("s1", byOldRelease)
 		w.useClient("second")
 		if byOldRelease {
-			w.want(oidc.ReasonDifferentAccount, holder)
+			w.want(directory.HoldNewAccount, holder)
 		}
 		w.want(ann, account)
 		w.wantNewUser(holder)
 	})
 }
 
-func TestIdentity_usersMatchByAddressIfAChangeOfClientChangesSubjects(t *testing.T) {
+func TestIdentity_onlySCIMUsersMatchByAddressIfAnUntestedClientChangesSubjects(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	ann, account := w.addRenamedUser("s1", false)
@@ -531,7 +538,7 @@ func TestIdentity_usersMatchByAddressIfAChangeOfClientChangesSubjects(t *testing
 	w.want(bob, idpAccount{id: "s2", email: "bob@acme.example"})
 	w.useClient("second")
 	account.id = "pairwise-1"
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldNewAccount, ann, account)
 	w.want(bob, idpAccount{id: "pairwise-2", email: "bob@acme.example"})
 }
 
@@ -552,8 +559,8 @@ func TestIdentity_changeOfNameIDFormat(t *testing.T) {
 	leaver := w.wantNewUser(idpAccount{id: "p2", email: "lea@acme.example"})
 	w.deactivate(leaver)
 	w.want(ann, persistent)
-	w.want(oidc.ReasonLinkConflict, idpAccount{id: "p3", email: "ann@acme.example"})
-	w.want(oidc.ReasonIdentifierChanged, byAddress)
+	w.want(directory.HoldNewAccount, idpAccount{id: "p3", email: "ann@acme.example"})
+	w.want(directory.HoldNewAccount, byAddress)
 	w.tenant.Propose(&command.DeleteLink{Connection: w.tenant.Connection, All: true})
 	w.want(ann, byAddress)
 	w.want(oidc.ReasonInactive, idpAccount{id: "p2", email: "lea.new@acme.example"})
@@ -569,11 +576,11 @@ func TestIdentity_sameNameIDWithAnotherQualifierIsAnotherPerson(t *testing.T) {
 		dan := w.PutSCIMUser("", true, "dan@acme.example", "dan@acme.example")
 		if byOldRelease {
 			w.linkAsOldRelease(dan, "name:42")
-			w.want(oidc.ReasonLinkConflict, account("B", "eve@acme.example"))
+			w.want(directory.HoldChangedNames, account("B", "eve@acme.example"))
 		}
 		w.want(dan, account("A", "dan@acme.example"))
-		w.want(oidc.ReasonLinkConflict, account("B", "eve@acme.example"))
-		w.want(oidc.ReasonLinkConflict, account("B", ""))
+		w.want(directory.HoldChangedNames, account("B", "eve@acme.example"))
+		w.want(directory.HoldChangedNames, account("B", ""))
 		w.want(dan, account("A", "dan.new@acme.example"))
 	})
 }
@@ -587,7 +594,7 @@ func TestIdentity_settingAnIDAttributeKeepsEachUser(t *testing.T) {
 		account.extra = map[string]string{"uid": "u1"}
 		colleague := idpAccount{id: "p2", email: "ann@acme.example", extra: map[string]string{"uid": "u2"}}
 		if byOldRelease {
-			w.want(oidc.ReasonDifferentAccount, colleague)
+			w.want(directory.HoldNewAccount, colleague)
 		}
 		w.want(ann, account)
 		w.wantNewUser(colleague)

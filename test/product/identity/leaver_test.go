@@ -18,16 +18,16 @@ func TestIdentity_leaverDoesNotGetAColleagueWithTheSameAddress(t *testing.T) {
 		}
 		w.PutSCIMUser("", true, "manager", "store@acme.example")
 		w.PutSCIMUser("", false, "jsmith", "store@acme.example")
-		w.want(oidc.ReasonInactive, account)
+		w.want(directory.HoldLeaver, account)
 
 		account.nameID, account.email = "adoe", "ann@acme.example"
 		w.PutSCIMUser("", false, "adoe", "ann@acme.example")
 		w.PutSCIMUser("", true, "alee", "ann@acme.example")
-		w.want(oidc.ReasonInactive, account)
+		w.want(directory.HoldLeaver, account)
 	})
 }
 
-func TestIdentity_leaversLinkByNameGivesWayOnlyToANewHire(t *testing.T) {
+func TestIdentity_leaversLinkByNameGivesWayOnlyAfterAnAnswer(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	w.PutSCIMUser("", true, "e1", "boss@acme.example")
@@ -35,8 +35,8 @@ func TestIdentity_leaversLinkByNameGivesWayOnlyToANewHire(t *testing.T) {
 	w.want(leaver, idpAccount{nameID: "jsmith", email: "john@acme.example"})
 	w.Ledger.Clock.Advance(time.Second)
 	w.deactivate(leaver)
-	w.want(oidc.ReasonInactive, idpAccount{nameID: "jsmith", email: "boss@acme.example"})
-	w.want(w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
+	w.want(directory.HoldChangedNames, idpAccount{nameID: "jsmith", email: "boss@acme.example"})
+	w.wantAfterAnswer(directory.HoldChangedNames, w.PutSCIMUser("", true, "e3", "jane@acme.example"), idpAccount{nameID: "jsmith", email: "jane@acme.example"})
 }
 
 func TestIdentity_forwardedAddressDoesNotConfirmAShortName(t *testing.T) {
@@ -47,7 +47,7 @@ func TestIdentity_forwardedAddressDoesNotConfirmAShortName(t *testing.T) {
 	w.Ledger.Clock.Advance(time.Second)
 	w.deleteUser(leaver)
 	w.PutSCIMUser(colleague, true, "1004", "fay@acme.example", "eve@acme.example")
-	w.want(oidc.ReasonInactive, idpAccount{id: "1004", email: "eve@acme.example"})
+	w.want(directory.HoldLeaver, idpAccount{id: "1004", email: "eve@acme.example"})
 	w.want(colleague, idpAccount{id: "1004", email: "fay@acme.example"})
 }
 
@@ -60,7 +60,7 @@ func (w *workforce) linkAtOldConnection(user, subject string) {
 	w.tenant.Propose(&command.PutLink{Connection: "old", Subject: subject, User: directory.ResourceID(user)})
 }
 
-func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T) {
+func TestIdentity_deactivatedUsersAccountGetsALaterUserAfterAnAnswer(t *testing.T) {
 	t.Parallel()
 	for name, link := range map[string]func(w *workforce, user string){
 		"at another connection": func(w *workforce, user string) { w.linkAtOldConnection(user, "a") },
@@ -78,9 +78,9 @@ func TestIdentity_deactivatedUsersEarlierLinkDoesNotBlockALaterUser(t *testing.T
 			w.deactivate(leaver)
 			rehired := idpAccount{id: "a", email: "ann.ext@acme.example"}
 			w.want(oidc.ReasonInactive, rehired)
-			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "boss@acme.example"})
+			w.want(directory.HoldLeaver, idpAccount{id: "a", email: "boss@acme.example"})
 			contractor := string(w.tenant.AddUser(directory.SourceInvited, rehired.email, rehired.email))
-			w.want(contractor, rehired)
+			w.wantAfterAnswer(directory.HoldLeaver, contractor, rehired)
 			w.useClient("second")
 			w.useClient("first")
 			w.want(contractor, idpAccount{id: "a", email: "renamed@acme.example"})
@@ -114,10 +114,13 @@ func TestIdentity_confirmedInvitationReadmitsALeaverWithAnotherUserName(t *testi
 			ID: "invited", Source: directory.SourceInvited, Invitation: command.Invitation{Confirmed: true},
 			UserFields: regiontest.NewUserFields(account.email, true, account.email),
 		})
+		if !w.isSAML { // The ID is the leaver's, whereas a NameID can change hands.
+			w.wantAfterAnswer(directory.HoldLeaver, "invited", account)
+		}
 		w.want("invited", account)
 		w.tenant.Propose(&command.RestoreUser{ID: directory.ResourceID(leaver)})
 		if w.isSAML {
-			w.want(oidc.ReasonInactive, account) // Without a permanent ID, the restored leaver has the better claim to the NameID.
+			w.want(directory.HoldChangedNames, account) // Without a permanent ID, the restored leaver has the better claim to the NameID.
 		} else {
 			w.want("invited", account)
 		}
@@ -126,7 +129,7 @@ func TestIdentity_confirmedInvitationReadmitsALeaverWithAnotherUserName(t *testi
 	})
 }
 
-func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.T) {
+func TestIdentity_newHireWithTheLoginOfADeactivatedUserIsHeld(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	leaver := w.PutSCIMUser("", true, "ann", "ann@acme.example")
@@ -136,7 +139,7 @@ func TestIdentity_newHireWithAnotherIDGetsTheNamesOfADeactivatedUser(t *testing.
 	newHire := w.PutSCIMUser("", true, "e2", "ann@acme.example")
 	w.want(oidc.ReasonInactive, account)
 	account.id = "new"
-	w.want(newHire, account)
+	w.wantAfterAnswer(directory.HoldLeaver, newHire, account)
 }
 
 // provisionNamed creates a SCIM user with a display name, one second after the previous step.
@@ -149,7 +152,7 @@ func (w *workforce) provisionNamed(name, userName string, emails ...string) stri
 	return id
 }
 
-func TestIdentity_transferWorksIfTheNewUserIsCreatedFirst(t *testing.T) {
+func TestIdentity_transferToANewUserIsHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	for name, remove := range map[string]func(*workforce, string){
 		"deactivated": (*workforce).deactivate, "deleted": (*workforce).deleteUser,
@@ -162,20 +165,20 @@ func TestIdentity_transferWorksIfTheNewUserIsCreatedFirst(t *testing.T) {
 			transferred := w.provisionNamed("Ann Lee", "alee", "alee@acme.example")
 			w.Ledger.Clock.Advance(time.Second)
 			remove(w, old)
-			w.want(oidc.ReasonInactive, idpAccount{id: "a", email: "bob@acme.example"})
-			w.want(transferred, idpAccount{id: "a", email: "alee@acme.example"})
+			w.want(directory.HoldLeaver, idpAccount{id: "a", email: "bob@acme.example"})
+			w.wantAfterAnswer(directory.HoldLeaver, transferred, idpAccount{id: "a", email: "alee@acme.example"})
 		})
 	}
 }
 
-func TestIdentity_addressOfARemovedDuplicateWorksAsAnAlias(t *testing.T) {
+func TestIdentity_aliasThatARemovedDuplicateHadIsHeld(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
 	ann := w.provisionNamed("Ann Lee", "alee", "ann@acme.example")
 	duplicate := w.provisionNamed("Ann Lee", "alee2", "ann.lee@acme.example")
 	w.deleteUser(duplicate)
 	w.edit(ann, func(f *command.UserFields) { f.Emails = []string{"ann@acme.example", "ann.lee@acme.example"} })
-	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
+	w.wantAfterAnswer(directory.HoldLeaver, ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
 }
 
 func TestIdentity_unlinkingAtASuccessorKeepsTheUserAndTheLeaver(t *testing.T) {
@@ -203,7 +206,7 @@ func TestIdentity_leaverDoesNotGetAnotherAccountsUserWithTheSameNickname(t *test
 	w.edit(leaver, func(f *command.UserFields) {
 		f.ExternalID, f.Emails, f.Active = "cat", []string{"cat@acme.example"}, false
 	})
-	w.want(oidc.ReasonInactive, idpAccount{id: "h", email: "cat@acme.example"})
+	w.want(directory.HoldLeaver, idpAccount{id: "h", email: "cat@acme.example"})
 }
 
 func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testing.T) {
@@ -211,9 +214,10 @@ func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testin
 	for name, c := range map[string]struct {
 		account idpAccount
 		remove  func(*workforce, string)
+		cause   directory.HoldCause
 	}{
-		"link by name": {idpAccount{nameID: "jsmith"}, (*workforce).deactivate},
-		"externalId":   {idpAccount{id: "0000000000000-john"}, (*workforce).deleteUser},
+		"link by name": {idpAccount{nameID: "jsmith"}, (*workforce).deactivate, directory.HoldChangedNames},
+		"externalId":   {idpAccount{id: "0000000000000-john"}, (*workforce).deleteUser, directory.HoldLeaver},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, true)
@@ -225,7 +229,7 @@ func TestIdentity_leaverDoesNotGetANamesakeIfALinkOrSCIMSaysWhoTheyAre(t *testin
 			w.Ledger.Clock.Advance(time.Second)
 			c.remove(w, leaver)
 			c.account.email = "john.smith@acme.example"
-			w.want(oidc.ReasonInactive, c.account)
+			w.want(c.cause, c.account)
 		})
 	}
 }
@@ -239,7 +243,7 @@ func TestIdentity_aliasThatIsANewHiresAddressDoesNotConfirmALinkByName(t *testin
 		f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example", "ann@acme.example"}
 	})
 	hire := w.provision("e2", "", "ann@acme.example")
-	w.want(hire, idpAccount{nameID: "ann", email: "ann@acme.example"})
+	w.wantAfterAnswer(directory.HoldChangedNames, hire, idpAccount{nameID: "ann", email: "ann@acme.example"})
 	w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
 }
 
@@ -253,27 +257,27 @@ func TestIdentity_leaverDoesNotGetAnOlderColleagueWhoseNicknameTheyTook(t *testi
 			w.edit(leaver, func(f *command.UserFields) {
 				f.ExternalID, f.Emails, f.Active = taken, []string{taken + "@acme.example"}, false
 			})
-			w.want(oidc.ReasonInactive, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
+			w.want(directory.HoldLeaver, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
 			w.deleteUser(leaver)
-			w.want(oidc.ReasonInactive, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
+			w.want(directory.HoldLeaver, idpAccount{id: "id-" + own, email: taken + "@acme.example"})
 		}
 	})
 }
 
-func TestIdentity_linkByNameIsRefusedOnceSCIMHasGivenItsAddressToANewUser(t *testing.T) {
+func TestIdentity_answerAboutAFormerAddressEndsWhenSCIMGivesItToANewUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "7", email: "ann@acme.example"}
 	ann := w.provision("e1", "", "ann@acme.example")
 	w.want(ann, account)
 	w.edit(ann, func(f *command.UserFields) { f.Emails = []string{"ann.lee@acme.example"} })
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
 	w.Ledger.Clock.Advance(time.Second)
 	w.provision("e2", "", "ann@acme.example")
-	w.want(oidc.ReasonLinkConflict, account)
+	w.want(directory.HoldChangedNames, account)
 	w.want(ann, idpAccount{nameID: "7", email: "ann.lee@acme.example"})
 }
 
-func TestIdentity_olderDeactivatedRecordDoesNotSpeakAgainstALinkedUsersAlias(t *testing.T) {
+func TestIdentity_linkIsHeldOnceItsUserNameIsGivenUpAndItsAddressIsAnAlias(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "aroe", email: "ann@acme.example"}
 	w.deactivate(w.provision("contractor", "", "ann@acme.example"))
@@ -281,21 +285,21 @@ func TestIdentity_olderDeactivatedRecordDoesNotSpeakAgainstALinkedUsersAlias(t *
 	ann := w.PutSCIMUser("", true, "aroe", "ann@acme.example")
 	w.want(ann, account)
 	w.PutSCIMUser(ann, true, "alee", "ann.lee@acme.example", "ann@acme.example")
-	w.want(ann, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
 }
 
-func TestIdentity_leaverWhomSCIMDeletedLosesTheJustInTimeUserToo(t *testing.T) {
+func TestIdentity_leaverWhomSCIMDeletedIsHeldAsTheJustInTimeUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	bob := w.wantNewUser(account)
 	twin := w.provision("robert", account.id, "robert@acme.example")
 	w.deprovision(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 	w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(twin)})
 	w.want(bob, account)
 }
 
-func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenNeedsTheDisplayName(t *testing.T) {
+func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenIsHeldWhateverTheDisplayName(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w := newWorkforce(t, true)
 		ann := w.provisionNamed("Ann Roe", "ann", "ann@acme.example")
@@ -308,24 +312,24 @@ func TestIdentity_linkWhoseNameAndAddressSCIMHasTakenNeedsTheDisplayName(t *test
 		w.edit(ann, func(f *command.UserFields) {
 			f.UserName, f.UserNameKey, f.Emails = "alee", "alee", []string{"ann.lee@acme.example"}
 		})
-		w.want(oidc.ReasonLinkConflict, named(""))
-		w.want(oidc.ReasonLinkConflict, named("Ann Other"))
-		w.want(ann, named("Roe, Ann"))
+		w.want(directory.HoldChangedNames, named(""))
+		w.want(directory.HoldChangedNames, named("Ann Other"))
+		w.wantAfterAnswer(directory.HoldChangedNames, ann, named("Roe, Ann"))
 		w.want(ann, idpAccount{nameID: "alee", email: "ann.lee@acme.example"})
 	})
 }
 
-func TestIdentity_linkByAUserNameKeepsAnAddressThatWasNeverTheUsers(t *testing.T) {
+func TestIdentity_linkByAUserNameIsHeldOnceItsAddressIsAnotherUsers(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, true), idpAccount{nameID: "adm-ann@acme.example", email: "ann@acme.example"}
 	admin := w.PutSCIMUser("", true, account.nameID)
 	w.want(admin, account)
 	w.Ledger.Clock.Advance(time.Second)
 	w.provision("ann@acme.example", "", "ann@acme.example")
-	w.want(admin, account)
+	w.wantAfterAnswer(directory.HoldChangedNames, admin, account)
 }
 
-func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *testing.T) {
+func TestIdentity_leaverWhoseOlderUserGotTheirIDIsHeldAsTheJustInTimeUser(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
@@ -333,9 +337,9 @@ func TestIdentity_leaverWhoseOlderUserGotTheirIDLosesTheJustInTimeUserToo(t *tes
 	bob := w.wantNewUser(account)
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
 	w.deprovision(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 	w.convertToInvited(bob)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 }
 
 // deprovision deletes a user as the identity provider.
@@ -350,7 +354,7 @@ func (w *workforce) deprovision(id string) {
 	}
 }
 
-func TestIdentity_convertedUserIsToldApartFromTheNextHolderOfTheirNames(t *testing.T) {
+func TestIdentity_formerNamesOfAConvertedUserAreHeldWhateverTheDisplayName(t *testing.T) {
 	t.Parallel()
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w, account := newWorkforce(t, true), idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "John Lee"}
@@ -363,8 +367,8 @@ func TestIdentity_convertedUserIsToldApartFromTheNextHolderOfTheirNames(t *testi
 		w.PutSCIMUser(john, true, "jlee@acme.example", "jlee@acme.example")
 		w.edit(john, func(f *command.UserFields) { f.DisplayName = "John Lee" })
 		w.convertToInvited(john)
-		w.want(oidc.ReasonLinkConflict, idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
-		w.want(john, account)
+		w.want(directory.HoldChangedNames, idpAccount{nameID: "jsmith", email: "jsmith@acme.example", name: "Jane Smith"})
+		w.wantAfterAnswer(directory.HoldChangedNames, john, account)
 	})
 }
 
@@ -382,10 +386,10 @@ func TestIdentity_leaverDoesNotReturnToAConvertedUserWhoseLinkMoved(t *testing.T
 	w.Ledger.Clock.Advance(time.Second)
 	w.want(twin, account)
 	w.deprovision(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 }
 
-func TestIdentity_leaverLosesAConvertedUserWhomAnOldReleaseCreatedJustInTime(t *testing.T) {
+func TestIdentity_leaverIsHeldAsAConvertedUserWhomAnOldReleaseCreatedJustInTime(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	twin := w.provision("robert", "robert", "robert@acme.example")
@@ -397,12 +401,12 @@ func TestIdentity_leaverLosesAConvertedUserWhomAnOldReleaseCreatedJustInTime(t *
 	w.Ledger.Clock.Advance(time.Second)
 	w.edit(twin, func(f *command.UserFields) { f.ExternalID = account.id })
 	w.deprovision(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 	w.tenant.Propose(&command.EraseUser{ID: directory.ResourceID(twin)})
 	w.want(bob, account)
 }
 
-func TestIdentity_convertedUserOutlivesTheUserWhomSCIMReplacedWithThem(t *testing.T) {
+func TestIdentity_convertedUserIsHeldOnceSCIMDeletesTheirPreviousRecord(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 		old := w.provision("robert", account.id, "robert@acme.example")
@@ -416,11 +420,11 @@ func TestIdentity_convertedUserOutlivesTheUserWhomSCIMReplacedWithThem(t *testin
 		}
 		w.convertToInvited(bob)
 		w.deprovision(old)
-		w.want(bob, account)
+		w.wantAfterAnswer(directory.HoldLeaver, bob, account)
 	})
 }
 
-func TestIdentity_convertedUserOutlivesAnOlderUserWhomSCIMRemovedAfterCreatingThem(t *testing.T) {
+func TestIdentity_convertedUserWithAnotherExternalIDIsHeldForTheirDeletedRecord(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	old := w.provision("robert", account.id, "robert@acme.example")
@@ -432,10 +436,10 @@ func TestIdentity_convertedUserOutlivesAnOlderUserWhomSCIMRemovedAfterCreatingTh
 	w.deprovision(old)
 	w.edit(bob, func(f *command.UserFields) { f.ExternalID = "E1234" })
 	w.convertToInvited(bob)
-	w.want(bob, account)
+	w.wantAfterAnswer(directory.HoldLeaver, bob, account)
 }
 
-func TestIdentity_leaverLosesAJustInTimeUserWithoutAnExternalID(t *testing.T) {
+func TestIdentity_leaverIsHeldAsAJustInTimeUserWithoutAnExternalID(t *testing.T) {
 	t.Parallel()
 	w, account := newWorkforce(t, false), idpAccount{id: "0000000000000-bob", email: "bob@acme.example"}
 	bob := w.wantNewUser(account)
@@ -443,15 +447,15 @@ func TestIdentity_leaverLosesAJustInTimeUserWithoutAnExternalID(t *testing.T) {
 	twin := w.provision("robert", account.id, "robert@acme.example")
 	w.want(bob, account)
 	w.deactivate(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 	w.edit(twin, func(f *command.UserFields) { f.Active = true })
 	w.want(bob, account)
 	w.deprovision(twin)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 	rehired := w.provision("robert", account.id, "robert@acme.example")
 	w.want(bob, account)
 	w.deactivate(rehired)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 }
 
 func TestIdentity_leaverDoesNotReturnWhenAnOwnerDeletesAnotherDuplicate(t *testing.T) {
@@ -462,5 +466,5 @@ func TestIdentity_leaverDoesNotReturnWhenAnOwnerDeletesAnotherDuplicate(t *testi
 	w.deprovision(twin)
 	w.convertToInvited(duplicate)
 	w.deleteUser(duplicate)
-	w.want(oidc.ReasonInactive, account)
+	w.want(directory.HoldLeaver, account)
 }
