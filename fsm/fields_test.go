@@ -12,7 +12,7 @@ import (
 // These tests find the fields of User and Group by reflection, so a new field fails them until every place handles it.
 
 // assignedByLedger lists the fields that no command carries. Every other field needs one of the same name in the commands.
-var assignedByLedger = []string{"Number", "Created", "Modified", "Version", "Former", "Team", "Connection"}
+var assignedByLedger = []string{"Number", "Created", "Modified", "Version", "Restrictions", "Former", "Team", "Connection"}
 
 var documentType = reflect.TypeFor[directory.Document]()
 
@@ -186,8 +186,9 @@ func TestLogs_keepEveryFieldOfAUser(t *testing.T) {
 	l, user := newLedgerAtMaxLevel(t), newFilledRecord[directory.User](t)
 	user.ID = userID(0)
 	l.mustApply("acme", fillFrom(&command.CreateUser{Invitation: command.Invitation{ReferenceID: "42"}}, user))
-	user = l.storedUser(user.ID)
 	l.mustApply("acme", l.signInCommand(0, 0))
+	l.mustApply("acme", &command.BlockUser{ID: user.ID, Blocked: true})
+	user = l.storedUser(user.ID)
 	l.mustApply("acme", &command.DeleteUser{ID: user.ID})
 	readFeed := func() []*directory.EventRow {
 		return slices.Collect(l.organization("acme").Feed().After(directory.EventPosition{}))
@@ -230,7 +231,8 @@ func assertComparesEveryField[T any](t *testing.T, equal func(a, b *T) bool) {
 	for _, name := range fieldNames[T]() {
 		a, b := newFilledRecord[T](t), newFilledRecord[T](t)
 		changeField(t, reflect.ValueOf(b).Elem(), name)
-		if want := slices.Contains(assignedByLedger, name) || name == "ID" || name == "Source"; equal(a, b) != want {
+		isIgnored := name == "ID" || name == "Source" || slices.Contains(assignedByLedger, name)
+		if want := isIgnored && name != "Restrictions"; equal(a, b) != want {
 			t.Errorf("two records that differ in %s.%s are equal: %t, want %t", reflect.TypeFor[T]().Name(), name, !want, want)
 		}
 	}

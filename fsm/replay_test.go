@@ -223,6 +223,11 @@ var replays = []replay{
 		"raise_level_24", "create_organization", "create_user_9", "put_connection_8", "put_link_2", "connect_google_2",
 		"begin_google_run_3", "delete_user_5",
 	}},
+	{"replay_25", false, []string{
+		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "replace_user_3", "replace_user_4", "confirm_user",
+		"replace_user_5", "block_user", "confirm_user_2", "hold_sign_in", "remind_holds", "decline_hold", "allow_account", "link_account",
+		"allow_takeover", "note_new_ids", "record_refusals_3",
+	}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

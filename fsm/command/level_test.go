@@ -20,8 +20,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range allSamples() {
 		want := uint64(command.Level2)
 		switch {
-		case slices.Contains(level1Samples, p) || p.Kind() == command.KindRaiseLevel:
+		case slices.Contains(level1Samples, p), slices.Contains(reusedRecordSamples, p), p.Kind() == command.KindRaiseLevel:
 			want = 1
+		case slices.Contains(level25Samples, p):
+			want = command.Level25
 		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
 			want = command.Level8
 		case p == reinvitationSample:
@@ -113,15 +115,16 @@ var releasedLevels = struct {
 		"record.Connection Level19",
 		"record.Connection Level2", "record.Connection Level3", "record.Connection Level6", "record.ConnectionRequest Level11",
 		"record.ConnectionRequest Level13", "record.ConnectionRequest Level15", "record.ConnectionRequest Level3",
-		"record.ConnectionRequest Level4", "record.ConnectionRequest Level6", "record.Erased Level10", "record.EventRow Level10",
+		"record.ConnectionRequest Level4", "record.ConnectionRequest Level6", "record.Erased Level10",
 		"record.EventRow Level8", "record.Grant Level15", "record.Grant Level6", "record.Imported Level10",
 		"record.Invitation Level11", "record.KeyFields Level10", "record.KeyFields Level8",
 		"record.LaterOrganizationFields Level11", "record.LaterOrganizationFields Level8", "record.Link Level10",
 		"record.Link Level15", "record.Move Level8", "record.SCIMClient Level19",
 		"record.Session Level11", "record.Session Level2", "record.Session Level8",
 		"record.Settings Level11", "record.Settings Level17", "record.Settings Level3", "record.Settings Level5", "record.SignIn Level15",
-		"record.SignIn Level3", "record.SyncRow Level3", "record.Tombstone Level10", "record.User Level10",
-		"record.Webhook Level6", "record.WebhookFields Level8", "state.groupFields Level13", "state.groupFields Level4",
+		"record.SignIn Level3", "record.SyncRow Level3", "record.Tombstone Level10",
+		"record.Webhook Level6", "record.WebhookFields Level8", "record.laterUser Level10",
+		"state.groupFields Level13", "state.groupFields Level4",
 		"state.lossFields Level6", "state.organizationFields Level2", "state.organizationFields Level4",
 		"state.organizationFields Level5", "state.organizationFields Level6",
 	},

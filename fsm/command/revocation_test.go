@@ -34,6 +34,8 @@ var nonRevokingKinds = []command.Kind{
 	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections,
 	command.KindConnectGoogle, command.KindDisconnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
 	command.KindBeginGoogleRun, command.KindReportGoogleRun,
+	command.KindConfirmUser, command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
+	command.KindNoteNewIDs,
 }
 
 func TestCommand_RevokesAccess(t *testing.T) {

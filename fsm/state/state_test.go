@@ -70,6 +70,13 @@ func newSampleState(t testing.TB) (*State, *Organization) {
 	o.ConfirmGroups("connection", 1, 9999)
 	dailyActivity.Put(o, &directory.DailyActivity{Organization: "acme"})
 	activityStart.Put(o, new(directory.Time(900)))
+	former, _ := o.User("user-4")
+	o.PutBlock(&directory.User{ID: "erased", ExternalID: "blocked"})
+	unconfirmed := *former
+	unconfirmed.Restrictions = directory.Unconfirmed
+	o.PutUser(former, &unconfirmed)
+	o.PutAbsence(&directory.Absence{Former: former, Asked: 900})
+	o.PutHold(&directory.Hold{Organization: "acme", ID: "hold", Last: 900})
 	RetiredCredentials.Put(o, &directory.RetiredCredential{Organization: "acme", Hash: directory.Hash{9}, Retired: 900})
 	Freezes.Put(s, &directory.Freeze{Organization: "going", Seq: 1, Expires: 9999})
 	Moves.Put(s, &directory.Move{Organization: "away", State: directory.MoveLeft, Modified: 900, ReferenceID: "7"})

@@ -16,7 +16,7 @@ func newLinkCommand() *cobra.Command {
 		emptyText: "No links.",
 	}
 	return newCommandGroup("link", "Manage the links between users and their accounts at identity providers", t,
-		newLinkListCommand(res), newLinkCheckCommand(t), newLinkDeleteCommand(t), newLinkResetCommand(t))
+		newLinkListCommand(res), newLinkCreateCommand(t), newLinkCheckCommand(t), newLinkDeleteCommand(t), newLinkResetCommand(t))
 }
 
 func newLinkListCommand(res resource[api.Link]) *cobra.Command {

@@ -26,6 +26,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newProviderCommand(),
 		newSessionCommand(),
 		newLinkCommand(),
+		newHoldCommand(),
 		newCredentialsCommand(),
 		newAuditCommand(), newResidencyCommand(),
 		newSignInCommand(),

@@ -18,6 +18,7 @@ func newUserCommand() *cobra.Command {
 		emptyText: "No users.",
 		firstRows: "id, user name, display name, emails, external id, active, source, groups",
 		extraRows: userGroupsRow,
+		omitRows:  omitAbsentRestrictions,
 	}
 	deleted := resource[api.UserWithGroups]{
 		target: t, columns: "USER NAME user_name, SOURCE source, DELETED deleted.at, BY deleted.actor, ERASED deleted.expires_at, ID id", emptyText: "No deleted users.",
@@ -30,11 +31,20 @@ func newUserCommand() *cobra.Command {
 			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
 		newShowCommand(res, "reinvite", do.SendInvitation, ""),
 		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s.", "domicile user delete acme ada@acme.example"),
-		newUserConvertCommand(t), newUserRenameCommand(t),
+		newShowCommand(res, "block", do.BlockUser, "End a user's access, whatever the identity provider says", "domicile user block acme ada@acme.example"),
+		newShowCommand(res, "unblock", do.UnblockUser, ""),
+		newAllowTakeoverCommand(t), newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
 		newShowCommand(res, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
 		newAssignRoleCommand(t), newRevokeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
 		newSetReferenceIDCommand(t, "user", "ada@acme.example"))
+}
+
+func omitAbsentRestrictions(u *api.UserWithGroups) []string {
+	if u.ActiveAtSource != nil {
+		return nil
+	}
+	return []string{"blocked", "unconfirmed", "active at source"}
 }
 
 // userGroupsRow returns a table row with the names of a user's groups.

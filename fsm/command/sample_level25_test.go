@@ -1,0 +1,54 @@
+package command_test
+
+import (
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+func sampleProfile(name, externalID string, active bool) *command.UserFields {
+	return &command.UserFields{
+		Active: active, UserName: name, UserNameKey: name, ExternalID: externalID, Emails: []string{name}, Attributes: "{}",
+	}
+}
+
+func sampleHeldAccount(subject string) directory.HeldAccount {
+	return directory.HeldAccount{
+		Connection: "google", Issuer: directory.GoogleIssuer, Subject: subject,
+		Account:    directory.Account{Recorded: true, Source: directory.SourceSub, Email: "dan@acme.example", Name: "Dan Lee"},
+		ExternalID: subject, UserNames: []string{"dlee"}, Address: "Dan@acme.example", EmailVerified: true, HasPublicSubjects: true,
+	}
+}
+
+// reusedRecordSamples give the leaver of level 21 another externalId twice. They need no level.
+var reusedRecordSamples = []command.Payload{
+	&command.ReplaceUser{ID: "leaver", UserFields: *sampleProfile("dan@acme.example", "1", false)},
+	&command.ReplaceUser{ID: "leaver", UserFields: *sampleProfile("dan@acme.example", "2", true)},
+	&command.ReplaceUser{ID: "leaver", UserFields: *sampleProfile("dan@acme.example", "3", true)},
+}
+
+var level25Samples = []command.Payload{
+	&command.RaiseLevel{Level: command.Level25},
+	&command.BlockUser{ID: "leaver", Blocked: true},
+	&command.ConfirmUser{ID: "leaver"},
+	&command.ConfirmUser{ID: "leaver", NewID: "hire"},
+	&command.HoldSignIn{
+		HeldAccount: sampleHeldAccount("1001"), ConnectionVersion: 4, Cause: directory.HoldLeaver,
+		Candidates: []directory.ResourceID{"hire", "leaver"},
+	},
+	&command.RemindHolds{},
+	&command.DeclineHold{ID: directory.HoldID("google", "1001"), Refuse: true},
+	&command.AllowAccount{ID: directory.RefusedAccountID(directory.GoogleIssuer, "1001", new(sampleHeldAccount("1001").Account))},
+	&command.LinkAccount{
+		Connection: "google", Subject: "1001", Account: sampleHeldAccount("1001").Account, Names: []string{"dan@acme.example"},
+		IDs: []string{"1001"}, User: "hire",
+	},
+	&command.LinkAccount{
+		Connection: "google", ConnectionVersion: 4, Subject: "id:1", Retires: []string{"name:dlee"}, HoldVersion: 5, User: "newcomer",
+		UserVersion: 6, Create: true, Profile: sampleProfile("dan@acme.example", "", true),
+		Release: "holder", ReleaseVersion: 7, ReleaseTo: sampleProfile("dan.lee@acme.example", "", true),
+	},
+	&command.AllowTakeover{},
+	&command.NoteNewIDs{Client: directory.Client{Connection: "google", Issuer: directory.GoogleIssuer, ClientID: "client"}},
+	&command.OpenSession{ID: "session", User: "hire", Connection: "google", Subject: "1001", Rule: directory.RuleKnownAccount},
+	&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive", Rule: directory.RuleHeld}}},
+}
