@@ -89,23 +89,14 @@ func firstRowTime[T any](rows iter.Seq[T], timeOf func(T) directory.Time) *time.
 	return nil
 }
 
-// signInReasons returns a row's reason as one of the released codes, and its exact reason.
-func signInReasons(row *directory.SignIn) (general, exact string) {
-	switch {
-	case row.Rule == directory.RuleHeld:
-		return row.GeneralReason(), "held"
-	case row.Reason == "blocked", row.Reason == "account_refused":
-		return "inactive", row.Reason
-	}
-	return row.GeneralReason(), row.Reason
-}
-
 func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	out := api.SignInRow{
 		ID:         directory.FormatPair(row.Seq, row.Ordinal),
 		At:         row.At.UTC(),
 		Method:     row.Method.String(),
 		Outcome:    outcomeSignedIn,
+		Reason:     row.GeneralReason(),
+		Exact:      row.Reason,
 		Rule:       row.Rule.String(),
 		Reference:  row.Reference,
 		More:       row.More,
@@ -119,7 +110,9 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 		Address:    row.Address,
 		Measures:   row.Measures,
 	}
-	out.Reason, out.Exact = signInReasons(row)
+	if row.Rule == directory.RuleHeld {
+		out.Exact = row.Rule.String()
+	}
 	out.Expected, out.Received = row.Mismatch()
 	if row.IsRefusal() {
 		out.Outcome = outcomeRefused

@@ -106,7 +106,7 @@ func (s *SignIn) Mismatch() (expected, received string) {
 var generalReasons = map[string]string{
 	"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email", "newcomer_no_email": "newcomer_email",
 	"identifier_changed": "link_conflict", "ambiguous_user": "not_provisioned", "foreign_user": "not_provisioned",
-	"different_account": "not_provisioned",
+	"different_account": "not_provisioned", "blocked": "inactive", "account_refused": "inactive",
 }
 
 // GeneralReason returns the general form of the row's reason code (see generalReasons), or the code itself if it has no
