@@ -7,6 +7,8 @@ import (
 	"time"
 
 	crewjam "github.com/crewjam/saml"
+
+	"domicile/internal/idp"
 )
 
 // Assertion holds what an identity provider has signed about a user.
@@ -126,7 +128,9 @@ var (
 	usualEmails = []string{
 		claimsPrefix + "emailaddress", "urn:oid:0.9.2342.19200300.100.1.3", "email", "mail", "emailaddress", "User.email",
 	}
-	usualUserNames = []string{claimsPrefix + "upn", claimsPrefix + "name", "urn:oid:1.3.6.1.4.1.5923.1.1.1.6"}
+	usualUserNames = []string{claimsPrefix + "upn", "urn:oid:1.3.6.1.4.1.5923.1.1.1.6"}
+	// Entra ID sends the user principal name as "name". Others send a display name there, which its holder may be able to choose.
+	entraUserNames = slices.Insert(slices.Clone(usualUserNames), 1, claimsPrefix+"name")
 	usualNames     = []string{
 		microsoftPrefix + "identity/claims/displayname", "urn:oid:2.16.840.1.113730.3.1.241", "displayName", "name",
 	}
@@ -164,15 +168,14 @@ func (a *Assertion) Profile(overrides Overrides) (Profile, error) {
 		p.NameIDIsAddress = strings.Contains(a.NameID, "@")
 		p.NameIDIsPermanent = a.NameIDFormat == string(crewjam.PersistentNameIDFormat) && !p.NameIDIsAddress
 	}
-	// AD FS sends a display name where Entra ID sends a user name.
-	if name := a.read("", usualUserNames).Value; strings.Contains(name, "@") {
+	if name := a.readUserName(); strings.Contains(name, "@") {
 		p.UserNames = append(p.UserNames, name)
 	}
 	if p.Email.Value == "" && overrides.Email == "" && p.NameIDIsAddress {
 		p.Email, p.Emails = Reading{p.NameID, SourceNameID}, []string{p.NameID}
 	}
 	switch {
-	case overrides.ID != "" && (p.ID.Value == "" || len(a.find(overrides.ID).Values) > 1):
+	case overrides.ID != "" && (p.ID.Value == "" || a.find(overrides.ID).hasDifferentValues()):
 		return Profile{}, &Error{NoIDAttribute, overrides.ID, p.AttributeNames}
 	case p.ID.Value == "" && a.NameID == "":
 		return Profile{}, &Error{BadNameID, "a NameID or an ID attribute", p.AttributeNames}
@@ -180,6 +183,17 @@ func (a *Assertion) Profile(overrides Overrides) (Profile, error) {
 		return Profile{}, &Error{BadNameID, "a NameID that is not transient", a.NameIDFormat}
 	}
 	return p, nil
+}
+
+func (a *Attribute) hasDifferentValues() bool {
+	return slices.ContainsFunc(a.Values, func(value string) bool { return value != a.Values[0] })
+}
+
+func (a *Assertion) readUserName() string {
+	if idp.ByIssuer(a.issuer).ID == "entra" {
+		return a.read("", entraUserNames).Value
+	}
+	return a.read("", usualUserNames).Value
 }
 
 func (a *Assertion) readName(override string) Reading {
