@@ -81,6 +81,10 @@ func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []str
 		event.Connection = &api.EventConnection{ID: id, Issuer: row.Name, Enabled: !row.Suspended}
 	case directory.ConnectionRequestSubmittedEvent:
 		event.Request = &api.EventConnectionRequest{ID: id, Issuer: row.Name}
+	case directory.HoldCreated:
+		event.Hold = &api.EventHold{ID: id, Cause: row.Name}
+	case directory.HoldResolved:
+		event.Hold = &api.EventHold{ID: id, Outcome: row.Name}
 	case directory.OrganizationMoved:
 		event.MovedTo = row.Name
 	case directory.OrganizationCreated, directory.OrganizationUpdated, directory.OrganizationDeleted:

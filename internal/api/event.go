@@ -29,6 +29,7 @@ type Event struct {
 	Session      *EventSession           `json:"session,omitempty"`
 	Connection   *EventConnection        `json:"connection,omitempty"`
 	Request      *EventConnectionRequest `json:"connection_request,omitempty" doc:"The request that was submitted. Set for connection_request.submitted events."`
+	Hold         *EventHold              `json:"held_sign_in,omitempty" doc:"The question to the owners. Set for held_sign_in.… events."`
 	Log          *EventLog               `json:"log,omitempty" doc:"The log entry. Set for audit.… and sign-in.… events."`
 	Name         string                  `json:"name,omitempty" doc:"The name of the organization. Set for organization.… events."`
 	Slug         string                  `json:"slug,omitempty" doc:"The organization's current slug. Set for organization.created and organization.updated events."`
@@ -87,6 +88,13 @@ type EventConnection struct {
 type EventConnectionRequest struct {
 	ID     string `json:"id"`
 	Issuer string `json:"issuer"`
+}
+
+// EventHold identifies a held sign-in in an event.
+type EventHold struct {
+	ID      string `json:"id" doc:"For the cause changed_external_id, this is the user's ID."`
+	Cause   string `json:"cause,omitempty" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id" doc:"Why no rule settles whose account it is. Set for held_sign_in.created events."`
+	Outcome string `json:"outcome,omitempty" is:"enum=same_person|different_person|refuse|settled|expired" doc:"The owner's answer, or settled if the question no longer arises, or expired. Set for held_sign_in.resolved events."`
 }
 
 // EventSession identifies a session that ended.

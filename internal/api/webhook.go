@@ -19,7 +19,7 @@ type WebhookOperations struct {
 type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
 	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL that receives events as POST requests"`
-	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent, except for log entries and connection_request.submitted."`
+	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent, except for log entries, connection_request.submitted and held_sign_in.… events."`
 	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; use --paused=false to resume without skipping events"`
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
 }

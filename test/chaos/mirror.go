@@ -295,6 +295,9 @@ func removesOrganization(e *api.Event) bool {
 
 // apply updates the facts with an event. It returns an error if the event is inconsistent with the earlier events.
 func (f facts) apply(e *api.Event) error {
+	if e.Hold != nil {
+		return nil // A question to the owners changes no fact.
+	}
 	key, value := factForEvent(e)
 	old, exists := f[key]
 	valid := exists

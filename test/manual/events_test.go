@@ -89,6 +89,14 @@ var eventSections = []struct {
 		},
 	},
 	{
+		title: "Held sign-ins",
+		note:  "Snapshots do not include these events, and a webhook receives them only if it subscribes to their types.",
+		types: []eventType{
+			{"held_sign_in.created", "An owner must say [who a person is](linking.md).", "held_sign_in.id held_sign_in.cause"},
+			{"held_sign_in.resolved", "The question was answered, no longer arises, or has expired.", "held_sign_in.id held_sign_in.outcome"},
+		},
+	},
+	{
 		title: "Sessions",
 		note:  "`session.id` is the `sid` claim in ID tokens.",
 		types: []eventType{{"session.ended", "A user signed out or lost access.", "session.id user.id"}},

@@ -27,6 +27,7 @@ func (m *mirror) apply(event json.RawMessage) {
 	dot := strings.LastIndex(e.Type, ".")
 	row := strings.Join([]string{e.Organization, e.Type[:dot], e.Group.ID + e.Team.ID + e.Connection.ID, e.User.ID}, "/")
 	switch {
+	case e.Type[:dot] == "held_sign_in": // a question to the owners, which changes no row
 	case e.Type == "organization.deleted", e.Type == "organization.moved":
 		// After a move, the organization's events appear in the new cluster's feed instead.
 		maps.DeleteFunc(m.Rows, func(row string, _ json.RawMessage) bool { return strings.HasPrefix(row, e.Organization+"/") })

@@ -20,7 +20,7 @@ def apply(rows, event):
             del rows[other]
     elif what in ("deleted", "erased", "removed", "ended", "end") or kind == "role" and not event.get("role"):
         rows.pop(row, None)
-    else:
+    elif kind != "held_sign_in":  # a question to the owners, which changes no row
         rows[row] = event
 
 

@@ -39,6 +39,7 @@ var kindNames = [...]string{
 	directory.MessageSCIMSecret:        "scim_secret",
 	directory.MessageSCIMRotation:      "scim_rotation",
 	directory.MessageGoogleSync:        "google_sync",
+	directory.MessageHolds:             "holds",
 }
 
 // kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The
@@ -94,6 +95,16 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	if dates := c.findRolloverDates(o, m); dates != nil {
 		n, render = &rolloverNotice, func(text string) string { return fill(dates.Replace(c.Text(text))) }
 	}
+	facts := c.collectFacts(o, m, n)
+	if m.Kind == directory.MessageHolds {
+		counts := c.countQuestions(view, o)
+		if len(counts) == 0 {
+			return nil // Everything was answered before the email could be sent.
+		}
+		if facts = append(facts, counts...); o.HoldCount() >= directory.MaxHolds {
+			n = &holdLimitNotice
+		}
+	}
 	var emails []mail.Message
 	owners, to := findOwnerEmails(o, m.At), slices.Clone(n.to(c, org, m))
 	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.
@@ -109,7 +120,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 			Name:     o.PersonalNameByEmail(address),
 			Subject:  render(n.subject),
 			Text:     []string{render(n.summary), render(n.advice)},
-			Facts:    c.collectFacts(o, m, n),
+			Facts:    facts,
 			Reason:   render(c.notificationReason(org, owners, address)),
 		}
 		if !slices.Contains(c.operators, address) {

@@ -41,6 +41,7 @@ var (
 	lossPage          = pageLink{"/console/{slug}/restore/{subject}", "View lost access"}
 	webhookPage       = pageLink{"/console/{slug}/webhooks/{subject}", "View responses"}
 	movePage          = pageLink{"/console/{slug}/move", "Review the move"}
+	holdsPage         = pageLink{"/console/{slug}/held-sign-ins", "View held sign-ins"}
 	reviewsPage       = pageLink{"/region/reviews", "View pending reviews"}
 	emergencyPage     = pageLink{"/login/emergency", "Sign in with a break-glass account"}
 )
@@ -340,6 +341,11 @@ var notices = [...]notice{
 		summary:   "The passkeys or recovery codes that {subject} uses to sign in to {organization} were changed.",
 		advice:    "If this person did not make the change, remove their passkeys and end their sessions.",
 		actorText: "You changed how you sign in to {organization}. If this wasn’t you, contact an owner or the service operator immediately.",
+	}, {
+		kind: directory.MessageHolds, to: ownerRecipients, page: holdsPage,
+		subject: "People are waiting to sign in to {organization}",
+		summary: "We could not tell which user in {organization} some accounts belong to. An owner must decide.",
+		advice:  "Compare each account with its possible users in the console, and say whether they are the same person.",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: previousEmailRecipients,
 		subject: "Your email address at {organization} was changed",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -26,7 +27,7 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 		Metrics: NewMetrics(prometheus.NewRegistry()),
 	})
 	for _, d := range c.jobs {
-		if d.name != "errands" && d.name != "secret reminders" && d.name != "ends" {
+		if !slices.Contains([]string{"errands", "secret reminders", "hold reminders", "ends"}, d.name) {
 			t.Errorf("job %q is scheduled although its dependencies are missing", d.name)
 		}
 	}

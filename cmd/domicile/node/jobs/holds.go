@@ -1,0 +1,93 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/mail"
+	"domicile/oidc/match"
+)
+
+// holdReminderJob is the job that tells owners about held sign-ins.
+type holdReminderJob struct{ Deps }
+
+func (j holdReminderJob) run(ctx context.Context) error {
+	view, err := j.Viewer.View(ctx, state.Local()) // A stale view is safe, because the ledger sends at most one email a day.
+	if err != nil {
+		return fmt.Errorf("cannot check for held sign-ins: %w", err)
+	}
+	now := toLedgerTime(j.Now())
+	var errs []error
+	for o := range view.Organizations() {
+		id := o.Record().ID
+		if !isHoldReminderDue(view, o, now) || view.LatestMove(id).CheckWritable() != nil {
+			continue
+		}
+		if !j.IsLeader() {
+			return nil // The new leader takes over.
+		}
+		switch err := j.propose(ctx, id, new(command.RemindHolds)); directory.KindOf(err) {
+		case 0, directory.KindNotFound: // KindNotFound means that the organization was deleted in the meantime.
+		case directory.KindUnavailable, directory.KindExpired:
+			return fmt.Errorf("cannot record the reminder about held sign-ins: %w", err)
+		default:
+			errs = append(errs, fmt.Errorf("cannot record the reminder about held sign-ins for organization %s: %w", id, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// isHoldReminderDue reports whether an open question has waited long enough, and arose after the last email. An organization
+// without questions costs only a look at three empty tables.
+func isHoldReminderDue(view *state.View, o *state.Organization, now directory.Time) bool {
+	reminded, askedBy := o.IdentityFacts().Reminded, now-directory.HoldReminderDelay
+	if now < reminded+directory.HoldReminderInterval {
+		return false
+	}
+	for hold := range o.Holds() {
+		if hold.First > reminded && hold.First <= askedBy && match.IsOpen(view, o, hold) {
+			return true
+		}
+	}
+	for user, absence := range o.UnconfirmedUsers() {
+		// The last email did not count a user who was still deactivated then, so a later change of the user counts too.
+		if max(absence.Asked, user.Modified) > reminded && absence.Asked <= askedBy {
+			return true
+		}
+	}
+	return false
+}
+
+// holdLimitNotice replaces the notice about held sign-ins while the organization has directory.MaxHolds.
+var holdLimitNotice = notice{
+	kind: directory.MessageHolds, to: ownerRecipients, page: holdsPage,
+	subject: "{organization} has reached the limit of held sign-ins",
+	summary: "We could not tell which user in {organization} some accounts belong to. So many are waiting that further ones are refused, and you are not asked about them.",
+	advice:  "Answer them in the console. Those with the same cause can be answered at once.",
+}
+
+// countQuestions returns a fact for each kind of question that is open. The email names nobody, because an account's holder
+// chooses its name.
+func (c emailComposer) countQuestions(view *state.View, o *state.Organization) (facts []mail.Fact) {
+	accounts, users := 0, 0
+	for hold := range o.Holds() {
+		if match.IsOpen(view, o, hold) {
+			accounts++
+		}
+	}
+	for range o.UnconfirmedUsers() {
+		users++
+	}
+	if accounts > 0 {
+		facts = append(facts, mail.Fact{Title: c.Text("Accounts waiting"), Text: strconv.Itoa(accounts)})
+	}
+	if users > 0 {
+		facts = append(facts, mail.Fact{Title: c.Text("Users with a changed external ID"), Text: strconv.Itoa(users)})
+	}
+	return facts
+}
