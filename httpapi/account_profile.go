@@ -15,6 +15,10 @@ func (srv *server) buildProfile(ctx context.Context, principal oidc.Principal) (
 	if principal.Kind == directory.SessionBreakGlass { // the session acts as the root user, but does not have its access
 		return profile, nil
 	}
+	var err error
+	if profile.AccountReference, err = srv.SignIn.AccountReference(ctx, principal); err != nil {
+		return profile, err
+	}
 	access, err := srv.Console.DeriveSessionAccess(ctx, principal.User, principal.Session)
 	for _, role := range append([]directory.RoleID{access.Role}, access.Roles...) {
 		profile.Roles = append(profile.Roles, string(role))

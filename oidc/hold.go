@@ -56,3 +56,22 @@ func (r *Refusal) asHeld(reference string) *Refusal {
 	r.logReason, r.Reason, r.HoldReference = r.Reason, ReasonHeld, reference
 	return r.withRule(directory.RuleHeld)
 }
+
+// AccountReference returns the reference of the account with which a session was opened, or "" if it was opened without one.
+// Whoever moves the account to an owner must get it from the person.
+func (s *Service) AccountReference(ctx context.Context, principal Principal) (string, error) {
+	view, err := s.deps.Viewer.View(ctx, state.Local())
+	if err != nil {
+		return "", err
+	}
+	connection, ok := view.Connection(principal.Session.Connection)
+	if !ok {
+		return "", nil
+	}
+	o, _ := view.Organization(connection.Organization)
+	link, ok := o.LinkOf(principal.User.ID, connection.ID)
+	if !ok {
+		return "", nil
+	}
+	return match.AccountReference(new(directory.HeldAccountOf(link, connection, principal.User))), nil
+}

@@ -18,6 +18,7 @@ type Profile struct {
 	Name, Email, Organization string
 	Roles                     []string // the built-in role, followed by custom roles; empty for a break-glass account
 	Teams                     []ProfileTeam
+	AccountReference          string // the code that an owner needs to move the session's account to another user; may be empty
 }
 
 // ProfileTeam is one of the user's teams.
