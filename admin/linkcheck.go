@@ -79,6 +79,13 @@ var suspicionTexts = map[match.Suspicion]string{
 	match.FormerName:        "The account's NameID is a name that the user no longer has.",
 	match.UnknownAddress:    "The account last signed in with an address that SCIM has not sent for the user.",
 	match.CreatedForOther:   "The user was created for, or is synced with, an account with another ID.",
+	match.Duplicate:         "This just-in-time user has the address or the ID of a SCIM user, so removing that user does not end the access.",
+	match.WouldBeHeld:       "The account's next sign-in is held if it sends the same values again.",
+}
+
+// nextSignInNames has no name for a new user, because a linked account never gets one without an owner.
+var nextSignInNames = map[match.Outcome]string{
+	0: "keeps_user", match.Held: "held", match.Refused: "refused", match.BecomesOtherUser: "other_user",
 }
 
 func toAPISuspectLink(o *state.Organization, link *directory.Link, finding match.Finding) api.SuspectLink {
@@ -86,20 +93,37 @@ func toAPISuspectLink(o *state.Organization, link *directory.Link, finding match
 	out := api.SuspectLink{
 		Link: toAPILinkedAccount(o, link), Organization: string(org.ID), Slug: org.Slug,
 		Reason: string(finding.Suspicion), Detail: suspicionTexts[finding.Suspicion],
+		NextSignIn: nextSignInNames[finding.Outcome],
 	}
-	out.Repair = fmt.Sprintf("domicile link delete %s %s %s", org.Slug, link.User, out.ID)
-	user, _ := o.User(link.User)
-	if finding.Suspicion == match.CreatedForOther && user.Source == directory.SourceJIT {
-		// The account was matched by the user's address, and would be again.
-		out.Repair = fmt.Sprintf("domicile user update %s %s --email CURRENT-ADDRESS && %s", org.Slug, link.User, out.Repair)
-	}
+	out.Repair = suggestRepair(o, link, out.ID, finding)
 	if other := finding.Other; other != nil {
 		out.OtherUser, out.OtherUserName = string(other.ID), other.UserName
-		if _, exists := o.User(other.ID); finding.Suspicion == match.OtherUsersID && user.Source == directory.SourceJIT &&
-			!(exists && other.Active) {
-			// The user was created for a leaver, whose account would be matched with it again.
-			out.Repair = fmt.Sprintf("domicile user update %s %s --active false", org.Slug, link.User)
-		}
 	}
 	return out
+}
+
+// suggestRepair returns the command line that repairs a finding.
+func suggestRepair(o *state.Organization, link *directory.Link, linkID string, finding match.Finding) string {
+	slug := o.Record().Slug
+	user, _ := o.User(link.User)
+	isJustInTime, hasOtherLeft := user.Source == directory.SourceJIT, false
+	if finding.Other != nil {
+		other, exists := o.User(finding.Other.ID)
+		hasOtherLeft = !exists || !other.IsActiveAtSource()
+	}
+	unlink := fmt.Sprintf("domicile link delete %s %s %s", slug, user.ID, linkID)
+	switch reason := finding.Suspicion; {
+	case reason == match.WouldBeHeld:
+		return fmt.Sprintf("domicile hold list %s --cause %s", slug, finding.Cause)
+	case isJustInTime && hasOtherLeft && (reason == match.Duplicate || reason == match.OtherUsersID):
+		// The user was created for a leaver, whose account would be matched with it again.
+		return fmt.Sprintf("domicile user update %s %s --active false", slug, user.ID)
+	case reason == match.Duplicate:
+		return fmt.Sprintf("domicile link create %s %s --from %s --connection %s --delete-duplicate",
+			slug, finding.Other.ID, user.ID, link.Connection)
+	case isJustInTime && reason == match.CreatedForOther:
+		// The account was matched by the user's address, and would be again.
+		return fmt.Sprintf("domicile user update %s %s --email CURRENT-ADDRESS && %s", slug, user.ID, unlink)
+	}
+	return unlink
 }

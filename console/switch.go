@@ -74,6 +74,7 @@ func (g *unmatchedGroup) Title() string {
 		match.BecomesOtherUser: "Would be signed in as someone else",
 		match.BecomesNewUser:   "Would get a new, empty user",
 		match.Refused:          "Would be rejected",
+		match.Held:             "Would wait for an owner",
 		match.Unconfirmed:      "Email address not confirmed",
 	}[g.outcome]
 }
@@ -81,12 +82,14 @@ func (g *unmatchedGroup) Title() string {
 // Advice says in English why, and what to do.
 func (g *unmatchedGroup) Advice() string {
 	switch {
-	case g.Deactivated && g.outcome == match.Refused:
+	case g.Deactivated && (g.outcome == match.Refused || g.outcome == match.Held):
 		return "The new settings would not recognize these users, but would reject them anyway."
 	case g.Deactivated:
 		return "No ID connects these users to their accounts, so they could come back under another email address. Remove their access at your identity provider."
 	case g.outcome == match.Refused:
 		return explainRefusal(string(oidc.ReasonFor(g.refusal)))
+	case g.outcome == match.Held:
+		return "No rule would settle whose accounts these are. These users could not sign in until an owner has answered under “Held sign-ins”."
 	case g.outcome == match.Unconfirmed:
 		return "Only their email address connects these users to their accounts, and no recent sign-in has confirmed it. Anyone whose address has changed would lose their user. Have them sign in before the switch, or check their addresses."
 	default:

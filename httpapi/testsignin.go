@@ -53,6 +53,7 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 		return err
 	}
 	service := srv.SignIn.ForTestSignIn(ledger, name)
+	service.SetTester(directory.ResourceID(req.Caller.User))
 	srv.deleteCookie(c, service.TransactionCookieName(callback.Values))
 	done, err := service.FinishSignIn(c.Request.Context(), callback)
 	result := console.TestSignInResult{}
@@ -65,13 +66,16 @@ func (srv *server) finishTestSignIn(c *gin.Context, name string, callback oidc.C
 		_, existed := original.User(done.User.ID)
 		result.User, result.CreatesUser, result.Evidence = done.User.UserName, !existed, service.Evidence().String()
 	}
-	result.SetSwitch(req, service.CheckSwitch(ledger.Original(), directory.ResourceID(req.Caller.User)))
+	result.SetSwitch(req, service.CheckSwitch(ledger.Original()))
 	refusal, refused := errors.AsType[*oidc.Refusal](err)
 	// A first test needs no user if SCIM is yet to send them, because SCIM usually cannot start before sign-in is active.
 	unknownUser := refused && refusal.Reason == oidc.ReasonNotProvisioned && result.Switch == nil
 	result.AwaitsUsers, result.LacksSCIM = unknownUser && ledger.AwaitsUsers(), unknownUser && ledger.LacksSCIM()
 	result.Outdated = result.Switch != nil && name != testSignInName(slug, request, ledger)
 	if (err == nil || result.AwaitsUsers) && result.Passed() {
+		if client, ok := service.ClientWithNewIDs(); ok {
+			ledger.NoteNewIDs(client)
+		}
 		var recordErr error
 		if result.Recorded, recordErr = srv.Console.RecordTestSignIn(c, req.NewCall(request), ledger); recordErr != nil {
 			return recordErr

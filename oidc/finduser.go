@@ -68,6 +68,7 @@ func (s *Service) findOrCreateUser(
 		}
 		result, refusal := s.decideUser(ctx, view, connection, id)
 		id.address = id.Address(o, connection)
+		s.test.retryWithNewIDs(view, connection, id, &result)
 		s.test.recordMatch(view, connection, id, &result)
 		if refusal == nil && result.Cause != 0 {
 			return resolvedUser{}, s.holdSignIn(ctx, view, connection, id, &result)

@@ -25,6 +25,7 @@ const (
 // testSignIn holds the state of a test sign-in.
 type testSignIn struct {
 	name     string
+	tester   directory.ResourceID // the signed-in user who runs the test; may be empty
 	claims   []Claim
 	readings []Reading
 	sample   *match.Sample // nil until the account was looked up
@@ -46,6 +47,30 @@ func (s *Service) ForTestSignIn(ledger interface {
 	sandbox := New(deps)
 	sandbox.test = &testSignIn{name: name}
 	return sandbox
+}
+
+// SetTester names the signed-in user who runs a test sign-in. It is empty for a caller without a user.
+func (s *Service) SetTester(user directory.ResourceID) { s.test.tester = user }
+
+// retryWithNewIDs decides a held test sign-in again, assuming that the connection's client gets other IDs than the one before it.
+// The tester's session proves who they are, so the assumption is kept if it leads to their own user, and only then.
+func (t *testSignIn) retryWithNewIDs(view *state.View, connection *directory.Connection, id *identity, result *match.Result) {
+	if t == nil || result.Cause == 0 || view.Level() < command.Level25 {
+		return
+	}
+	assumed := id.Identity
+	assumed.HasNewIDs = true
+	if retried := match.Decide(view, connection, &assumed); retried.Refusal == 0 && retried.User != nil && retried.User.ID == t.tester {
+		id.Identity, *result = assumed, retried
+	}
+}
+
+// ClientWithNewIDs returns the tested client, and whether the test has shown that accounts have other IDs for it than before.
+func (s *Service) ClientWithNewIDs() (directory.Client, bool) {
+	if sample := s.test.sample; sample != nil && sample.Identity.HasNewIDs {
+		return sample.Connection.Client(), true
+	}
+	return directory.Client{}, false
 }
 
 // FindTestSignIn returns the name of the test sign-in that a callback belongs to, if this browser started one.
@@ -174,11 +199,11 @@ func (s *Service) UntrustedDomain() string {
 
 // CheckSwitch judges a test sign-in after it has finished; see match.Sample.CheckSwitch. It also returns nil if the sign-in failed
 // before the account was looked up.
-func (s *Service) CheckSwitch(before *state.View, tester directory.ResourceID) *match.SwitchReport {
+func (s *Service) CheckSwitch(before *state.View) *match.SwitchReport {
 	if s.test.sample == nil {
 		return nil
 	}
-	return s.test.sample.CheckSwitch(before, tester)
+	return s.test.sample.CheckSwitch(before, s.test.tester)
 }
 
 // ReasonFor returns the reason that the sign-in log gives for a refusal of package match.

@@ -58,11 +58,19 @@ func (s *Sandbox) RequestVersion() uint64 {
 	return s.record.ExpectVersion
 }
 
+// NoteNewIDs makes RecordTestSignIn also store that accounts have other IDs for the tested client than before.
+func (s *Sandbox) NoteNewIDs(client directory.Client) { s.newIDs = &command.NoteNewIDs{Client: client} }
+
 // RecordTestSignIn records that the test sign-in in a sandbox has passed, which may activate the tested request. It
 // reports whether the test was recorded.
 //
 // A test is not recorded if the request has changed since the sandbox was prepared.
 func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *Sandbox) (bool, error) {
+	if sandbox.newIDs != nil { // This comes first, because the first sign-in after an activation needs it.
+		if _, err := s.Propose(ctx, call, sandbox.newIDs); err != nil {
+			return false, err
+		}
+	}
 	if sandbox.record == nil {
 		return false, nil
 	}

@@ -68,16 +68,17 @@ type LinkResetDone struct {
 
 // SuspectLink is a link that contradicts other stored data.
 type SuspectLink struct {
-	_ struct{} `doc:"A link that may let someone sign in as another person's user."`
+	_ struct{} `doc:"A link that may let someone sign in as another person's user, or whose next sign-in may be held."`
 
 	Link
 	Organization  string `json:"organization"`
 	Slug          string `json:"organization_slug"`
-	Reason        string `json:"reason" is:"enum=other_users_id|other_users_name|other_users_address|other_connection|former_name|unknown_address|created_for_other_account"`
+	Reason        string `json:"reason" is:"enum=other_users_id|other_users_name|other_users_address|other_connection|former_name|unknown_address|created_for_other_account|duplicate|held"`
 	Detail        string `json:"detail" doc:"The reason as a sentence."`
-	OtherUser     string `json:"other_user,omitempty" doc:"The existing or deleted user to whom the identity may belong."`
+	OtherUser     string `json:"other_user,omitempty" doc:"The existing or deleted user to whom the identity may belong. For the reason duplicate, the user whom SCIM provisioned."`
 	OtherUserName string `json:"other_user_name,omitempty"`
-	Repair        string `json:"repair" doc:"The command to run once you have confirmed that the link is wrong."`
+	Repair        string `json:"repair" doc:"The command to run once you have confirmed that the link is wrong. For the reason held, it lists the question after the next sign-in."`
+	NextSignIn    string `json:"next_sign_in" is:"enum=keeps_user|held|refused|other_user" doc:"What happens if the account signs in with the same values as last time."`
 }
 
 // SuspectLinks is a page of suspect links.

@@ -1,17 +1,17 @@
 package match
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/idp"
 )
 
-// This file finds links that look wrong. A sign-in does not match an existing link again, so a link from an older release can
-// contradict the rules in the other files.
+// This file finds links that need an owner's attention. Decide predicts which would be held, refused or moved. The rules do not
+// question a link by a permanent ID, so the other checks compare those with what is stored.
 
 // Suspicion is the reason why a link looks wrong.
 type Suspicion string
@@ -25,12 +25,17 @@ const (
 	FormerName        Suspicion = "former_name"
 	UnknownAddress    Suspicion = "unknown_address"
 	CreatedForOther   Suspicion = "created_for_other_account"
+	Duplicate         Suspicion = "duplicate"
+	WouldBeHeld       Suspicion = "held"
 )
 
 // Finding says why a link looks wrong. It is the zero value if the link does not.
 type Finding struct {
 	Suspicion Suspicion
 	Other     *directory.User // the existing or deleted user to whom the account may belong; may be nil
+	// Outcome is what happens if the account sends the same values again. It is 0 if the account then keeps its user.
+	Outcome Outcome
+	Cause   directory.HoldCause // set if Outcome is Held
 }
 
 // LinkChecker checks the links of one organization. It is not safe for concurrent use.
@@ -45,39 +50,103 @@ func NewLinkChecker(view *state.View, o *state.Organization) *LinkChecker {
 	return &LinkChecker{view, o, map[directory.ConnectionID]bool{}}
 }
 
-// Check compares a link with what is stored about its user and all others. It skips a deactivated user, whose link grants
+// Check predicts a link's next sign-in, and compares the link with the other users. It skips an inactive user, whose link grants
 // nothing and keeps a leaver out.
 func (c *LinkChecker) Check(link *directory.Link) Finding {
 	user, _ := c.o.User(link.User)
 	connection, _ := c.o.Connection(link.Connection)
-	if !user.Active {
+	switch {
+	case !user.Active:
+		return Finding{}
+	case connection.Enabled && c.o.BelongsToOtherConnection(user, connection):
+		// A connection that was disabled when another took over its domains keeps its links, but signs nobody in.
+		return Finding{Suspicion: OtherConnection}
+	case link.Evidence == directory.EvidenceOwner || link.Confirmed != "":
+		return Finding{} // An owner has answered for this link.
+	}
+	m := newMatcherIn(c.view, c.o, connection, new(repeatSignIn(connection, link)))
+	next := m.decide()
+	if next.Refusal == RefusedAccount {
 		return Finding{}
 	}
-	// A connection that was disabled when another took over its domains keeps its links, but signs nobody in.
-	if connection.Enabled && c.o.BelongsToOtherConnection(user, connection) {
-		return Finding{Suspicion: OtherConnection}
+	outcome := outcomeFor(user, &next)
+	finding := c.explain(m, user, link, outcome)
+	switch {
+	case finding.Suspicion != "" || outcome == 0:
+	case outcome == Held:
+		finding.Suspicion = WouldBeHeld
+	default: // Unless a name is the reason, only an ID takes an account away from its user.
+		finding.Suspicion = OtherUsersID
 	}
-	m := &matcher{view: c.view, o: c.o, connection: connection}
-	ids := storedIDs(connection, link)
-	if slices.Contains(ids, user.ExternalID) && (IsUniqueID(user.ExternalID) || !connection.IsSAML()) {
-		return Finding{} // a permanent ID outranks all names
+	if finding.Other == nil {
+		finding.Other = findFirst(distinct(append(next.Candidates, next.User)), func(u *directory.User) bool { return u.ID != user.ID })
+	}
+	finding.Outcome, finding.Cause = outcome, next.Cause
+	return finding
+}
+
+// explain returns the first reason that applies to a link.
+func (c *LinkChecker) explain(m *matcher, user *directory.User, link *directory.Link, outcome Outcome) Finding {
+	ids := storedIDs(m.connection, link)
+	if original := m.findOriginal(user, ids); original != nil {
+		return Finding{Suspicion: Duplicate, Other: original}
+	}
+	hasOwnID := slices.Contains(ids, user.ExternalID) && (IsUniqueID(user.ExternalID) || !m.connection.IsSAML())
+	if hasOwnID && outcome == 0 {
+		return Finding{} // A permanent ID outranks all names.
 	}
 	for _, id := range ids {
 		if other := m.findOtherUserByID(user, link, id); other != nil {
-			return Finding{OtherUsersID, other}
+			return Finding{Suspicion: OtherUsersID, Other: other}
 		}
 	}
-	if finding := m.checkLinkedName(user, link); finding.Suspicion != "" {
-		return finding
-	}
-	if finding := m.checkLinkedAddress(user, link); finding.Suspicion != "" {
+	if finding := cmp.Or(m.checkSubject(user, link, outcome), m.checkLinkedAddress(user, link)); finding.Suspicion != "" {
 		return finding
 	}
 	isSyncedForOther := link.Issuer == directory.GoogleIssuer && c.o.IsManagedGoogleID(user.ExternalID)
-	if isSyncedForOther || hasNewID(connection, user, link) && !c.haveAllIDsChanged(connection) {
+	if isSyncedForOther || (hasNewID(m.connection, user, link) && !c.haveAllIDsChanged(m.connection)) {
 		return Finding{Suspicion: CreatedForOther}
 	}
 	return Finding{}
+}
+
+// findOriginal returns the existing or deleted SCIM user whom a just-in-time user duplicates, or nil. Removing that user at the
+// identity provider does not end the duplicate's access. A user who has not left comes first.
+func (m *matcher) findOriginal(user *directory.User, accountIDs []string) *directory.User {
+	if user.Source != directory.SourceJIT {
+		return nil
+	}
+	var found []*directory.User
+	for _, id := range append([]string{user.ExternalID}, accountIDs...) {
+		if IsUniqueID(id) {
+			holders := append(slices.Collect(m.o.UsersByExternalID(id)), m.deletedHoldersOf(id)...)
+			found = append(found, slices.DeleteFunc(holders, func(other *directory.User) bool { return other.ExternalID != id })...)
+		}
+	}
+	if address := user.Email(); address != "" {
+		for _, other := range append(m.holdersOf(address), m.deletedHoldersOf(address)...) {
+			if other.HasEmailAddress(address) && !m.hasOtherID(other) {
+				found = append(found, other)
+			}
+		}
+	}
+	found = slices.DeleteFunc(found, func(other *directory.User) bool { return other.Source != directory.SourceSCIM })
+	hasNotLeft := func(other *directory.User) bool {
+		_, left := m.findAnyUser(other.ID)
+		return !left
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return cmp.Or(findFirst(found, hasNotLeft), found[0])
+}
+
+// deletedHoldersOf returns the deleted users who have a value as a name, an address or their externalId.
+func (m *matcher) deletedHoldersOf(value string) (users []*directory.User) {
+	for deleted := range m.o.DeletedUsersByName(value) {
+		users = append(users, deleted.User)
+	}
+	return users
 }
 
 // subjectValue returns a link's subject as the identity provider sent it.
@@ -110,9 +179,9 @@ func (m *matcher) findOtherUserByID(user *directory.User, link *directory.Link, 
 			return other
 		}
 	}
-	for deleted := range m.o.DeletedUsersByName(id) {
+	for _, other := range m.deletedHoldersOf(id) {
 		// A person who is deleted and provisioned again keeps the account, and a nickname can go to a new hire.
-		if other := deleted.User; other.ExternalID == id && !mayBeChance && !isProvisionedAgain(user, other, link) {
+		if other.ExternalID == id && !mayBeChance && !isProvisionedAgain(user, other) {
 			return other
 		}
 	}
@@ -120,38 +189,27 @@ func (m *matcher) findOtherUserByID(user *directory.User, link *directory.Link, 
 }
 
 // isProvisionedAgain reports whether a user replaced a deleted user, and nothing shows that the two are different people.
-func isProvisionedAgain(user, deleted *directory.User, link *directory.Link) bool {
+func isProvisionedAgain(user, deleted *directory.User) bool {
 	hasOwnID := user.Source == directory.SourceSCIM && deleted.Source == directory.SourceSCIM && user.ExternalID != ""
-	return !hasOwnID && link.Created >= deleted.Modified && (user.UserNameKey == deleted.UserNameKey || user.HasEmailAddress(deleted.Email()))
+	return !hasOwnID && (user.UserNameKey == deleted.UserNameKey || user.HasEmailAddress(deleted.Email()))
 }
 
-// checkLinkedName checks a link by a NameID that can change hands.
-func (m *matcher) checkLinkedName(user *directory.User, link *directory.Link) Finding {
-	name, reassignable := m.reassignableName(link)
-	if value := subjectValue(m.connection.IsSAML(), link.Subject); !reassignable && isAddress(value) {
-		return m.checkAddressAsID(user, directory.Fold(value))
-	}
-	if !reassignable || name == user.UserNameKey || name == user.Email() {
+// checkSubject checks a link whose subject is a name. The rules judge a NameID that can change hands, so it only gets a reason here.
+func (m *matcher) checkSubject(user *directory.User, link *directory.Link, outcome Outcome) Finding {
+	name := directory.Fold(subjectValue(m.connection.IsSAML(), link.Subject))
+	switch isPermanent := m.id.NameID == ""; {
+	case user.HasEmailAddress(name):
+		return Finding{}
+	case isPermanent && isAddress(name) && !m.o.HadName(user.ID, name): // Such an ID stays the same after a rename.
+		return m.findOtherHolder(user, name, OtherUsersName)
+	case isPermanent || outcome == 0:
 		return Finding{}
 	}
-	// A name without a domain can equal another user's by chance.
-	if isAddress(name) || !hasName(user, link.Account.Email) || m.o.HadName(user.ID, name) {
-		if finding := m.findOtherHolder(user, name, OtherUsersName); finding.Suspicion != "" {
-			return finding
-		}
+	finding := m.findOtherHolder(user, name, OtherUsersName)
+	if finding.Suspicion == "" && !hasName(user, name) && m.o.HadName(user.ID, name) {
+		finding.Suspicion = FormerName
 	}
-	if !hasName(user, name) && m.o.HadName(user.ID, name) {
-		return Finding{Suspicion: FormerName}
-	}
-	return Finding{}
-}
-
-// checkAddressAsID checks a link whose permanent ID is an address. Such an ID stays the same after a rename.
-func (m *matcher) checkAddressAsID(user *directory.User, address string) Finding {
-	if user.HasEmailAddress(address) || m.o.HadName(user.ID, address) {
-		return Finding{}
-	}
-	return m.findOtherHolder(user, address, OtherUsersName)
+	return finding
 }
 
 // findOtherHolder looks for a user with a better claim to a name that is neither the given user's user name nor their primary
@@ -161,14 +219,14 @@ func (m *matcher) findOtherHolder(user *directory.User, name string, suspicion S
 	for _, other := range m.holdersOf(name) {
 		if other != user && (isAlias || other.UserNameKey == name || other.Email() == name) &&
 			(isAddress(name) || !m.o.BelongsToOtherConnection(other, m.connection)) {
-			return Finding{suspicion, other}
+			return Finding{Suspicion: suspicion, Other: other}
 		}
 	}
 	if !isAlias {
 		return Finding{}
 	}
 	if previous := m.findPreviousHolders(name, user); len(previous) > 0 {
-		return Finding{suspicion, previous[0]}
+		return Finding{Suspicion: suspicion, Other: previous[0]}
 	}
 	if m.view.WasNameErased(m.o.Record().ID, name) {
 		return Finding{Suspicion: suspicion}
@@ -199,11 +257,9 @@ func (m *matcher) checkLinkedAddress(user *directory.User, link *directory.Link)
 	return Finding{}
 }
 
-// wasLinkedAgain reports whether an older release linked a just-in-time user to an account long after creating the user, and
-// the link has an ID of the kind that becomes an externalId.
-func wasLinkedAgain(connection *directory.Connection, user *directory.User, link *directory.Link) bool {
-	if user.Source != directory.SourceJIT || user.ExternalID == "" || link.Evidence != directory.EvidenceUnknown ||
-		link.Created.UTC().Sub(user.Created.UTC()) < time.Minute {
+// hasComparableID reports whether an older release linked a just-in-time user by an ID of the kind that becomes an externalId.
+func hasComparableID(connection *directory.Connection, user *directory.User, link *directory.Link) bool {
+	if user.Source != directory.SourceJIT || user.ExternalID == "" || link.Evidence != directory.EvidenceUnknown {
 		return false
 	}
 	if connection.IsSAML() {
@@ -214,7 +270,7 @@ func wasLinkedAgain(connection *directory.Connection, user *directory.User, link
 
 // hasNewID reports whether a just-in-time user was created for an account with another ID than the linked one.
 func hasNewID(connection *directory.Connection, user *directory.User, link *directory.Link) bool {
-	return wasLinkedAgain(connection, user, link) &&
+	return hasComparableID(connection, user, link) &&
 		!slices.ContainsFunc(storedIDs(connection, link), func(id string) bool { return strings.EqualFold(id, user.ExternalID) })
 }
 
@@ -228,7 +284,7 @@ func (c *LinkChecker) haveAllIDsChanged(connection *directory.Connection) bool {
 	for link := range c.o.LinksAt(connection.ID) {
 		if user, _ := c.o.User(link.User); hasNewID(connection, user, link) {
 			changed++
-		} else if wasLinkedAgain(connection, user, link) {
+		} else if hasComparableID(connection, user, link) {
 			kept++
 		}
 	}

@@ -41,3 +41,32 @@ func Predict(o *state.Organization, connection *directory.Connection, user *dire
 	}
 	return id
 }
+
+// repeatSignIn returns the identity of a linked account that sends the same values again, as far as its link has recorded them.
+func repeatSignIn(connection *directory.Connection, link *directory.Link) Identity {
+	last, isSAML := link.WithSource(connection).Account, connection.IsSAML()
+	id := Identity{Qualifier: last.Qualifier, EmailVerified: true}
+	address := last.Email
+	if isSAML && last.Source == "" && !strings.HasPrefix(link.Subject, directory.SubjectID) {
+		id.NameID = subjectValue(isSAML, link.Subject)
+		id.UserNames = []string{id.NameID}
+		if isAddress(id.NameID) {
+			address = cmp.Or(address, id.NameID)
+		}
+	} else {
+		id.IDs = []directory.AccountID{{Source: last.Source, Subject: link.Subject}}
+	}
+	if address != "" {
+		id.Emails = []string{address}
+	}
+	if last.Other.Subject != "" {
+		id.IDs = append(id.IDs, last.Other)
+	}
+	for _, accountID := range id.IDs { // With OpenID Connect, a second ID such as Entra ID's oid is the one that SCIM sends.
+		value := subjectValue(isSAML, accountID.Subject)
+		if !isSAML || (strings.HasPrefix(accountID.Subject, directory.SubjectID) && len(value) >= MinUniqueID) {
+			id.ExternalID = value
+		}
+	}
+	return id
+}

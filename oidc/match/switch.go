@@ -44,9 +44,25 @@ const (
 	BecomesOtherUser Outcome = iota + 1
 	BecomesNewUser
 	Refused
+	Held
 	// Unconfirmed means that only an address connects the account to the user, and no sign-in has shown that it is current.
 	Unconfirmed
 )
+
+// outcomeFor returns what a result means for the user whose account it is about, or 0 if the account signs in as that user.
+func outcomeFor(user *directory.User, result *Result) Outcome {
+	switch {
+	case result.Cause != 0:
+		return Held
+	case result.Refusal != 0:
+		return Refused
+	case result.NewUser != nil:
+		return BecomesNewUser
+	case result.User.ID != user.ID:
+		return BecomesOtherUser
+	}
+	return 0
+}
 
 // CheckSwitch returns nil unless the tested change is a switch. The view must predate the change. The tester is the user who
 // runs the test, and is empty for a caller without a user.
@@ -77,7 +93,7 @@ func (s *Sample) CheckSwitch(before *state.View, tester directory.ResourceID) *S
 	}
 	for deleted := range c.before.DeletedUsers() {
 		leaver := *deleted.User
-		if leaver.Active = false; !c.affects(&leaver) {
+		if leaver.SetStatus(false, 0); !c.affects(&leaver) {
 			continue
 		}
 		// A deleted user is meant to be refused, and another user with the same address is usually their replacement.
@@ -161,14 +177,12 @@ func (c *change) checkUser(p *predictor, user *directory.User) Unmatched {
 		return r.User != nil && r.User.ID == user.ID && (r.Refusal == 0 || !user.Active)
 	}
 	result := Decide(c.View, c.Connection, &id)
-	switch {
-	case isOwn(result):
-	case result.Refusal != 0:
-		return Unmatched{User: user, Outcome: Refused, Refusal: result.Refusal}
-	case result.NewUser != nil:
-		return Unmatched{User: user, Outcome: BecomesNewUser}
-	default:
-		return Unmatched{User: user, Outcome: BecomesOtherUser}
+	if !isOwn(result) {
+		unmatched := Unmatched{User: user, Outcome: outcomeFor(user, &result)}
+		if unmatched.Outcome == Refused {
+			unmatched.Refusal = result.Refusal
+		}
+		return unmatched
 	}
 	// The account may have another address by now, so an ID must find the user.
 	if !person.unconfirmed || result.Linked ||

@@ -50,13 +50,13 @@ func newLinkDeleteCommand(t *target) *cobra.Command {
 func newLinkCheckCommand(t *target) *cobra.Command {
 	res := resource[api.SuspectLink]{
 		target: t, emptyText: "No links look wrong.",
-		columns: "USER user_name, SUBJECT subject, REASON reason, OTHER USER other_user_name, REPAIR repair",
+		columns: "USER user_name, SUBJECT subject, REASON reason, OTHER USER other_user_name, NEXT SIGN-IN next_sign_in, REPAIR repair",
 	}
 	var all bool
 	cmd := &cobra.Command{
 		Use:     "check [ORGANIZATION]",
 		Short:   "List the links that look wrong, each with a reason and a repair",
-		Long:    "Lists the links that contradict other stored data, and may let someone sign in as another person's user. It changes\nnothing. Confirm each link at the identity provider before you repair it.",
+		Long:    "Lists the links that contradict other stored data, and may let someone sign in as another person's user. It also lists\nthe links whose next sign-in would be held, and the just-in-time users who duplicate a SCIM user. It changes nothing.\nConfirm each link at the identity provider before you repair it.",
 		Example: "domicile link check acme\ndomicile link check --all",
 		Args:    ValidateArgs(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
