@@ -104,7 +104,9 @@ func TestLogin_doesNotOutrankAnAddressThatContradictsIt(t *testing.T) {
 	c, boss := newCompany(t, withOkta), newPerson("Bo Stone", "boss@acme.example")
 	c.hire(boss)
 	c.makeOwner(boss.user)
-	eve := idpAccount{nameID: "eve@acme.example", email: "eve@acme.example", extra: map[string]string{claims + "upn": boss.email}}
+	eve := idpAccount{nameID: "eve@acme.example", email: "eve@acme.example", extra: map[string]string{claims + "name": boss.email}}
+	c.want(oidc.ReasonNotProvisioned, eve)
+	eve.extra = map[string]string{claims + "upn": boss.email}
 	c.want(directory.HoldConflictingNames, eve)
 	c.want(boss.user, c.account(boss))
 }
