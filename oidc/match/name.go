@@ -68,7 +68,7 @@ func (m *matcher) fits(user *directory.User, logins []*directory.User) bool {
 	case user.HasEmailAddress(m.email):
 		return true
 	case hasName(user, m.email):
-		return m.isExclusiveAlias(user, m.email) && m.findLeaverByNames() == nil
+		return m.isExclusiveAlias(user, m.email) && m.findLeaverByNames() == nil && !m.isKeptOutByGoogleSync()
 	}
 	return !m.contradicts(user)
 }
