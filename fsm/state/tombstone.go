@@ -140,7 +140,7 @@ func (s *State) PutTombstone(o *Organization, copyName string, frozen uint64) {
 		}
 	}
 	for user := range o.AllUsers() {
-		if user.Active {
+		if user.IsActiveAtSource() && !user.Is(directory.Unconfirmed) { // A restore applies the blocks again, but cannot ask again.
 			t.Active = append(t.Active, user.Number)
 		} else {
 			t.Inactive = append(t.Inactive, user.Number)
