@@ -72,11 +72,11 @@ func newPlanner(now snapshot, read *reading, at directory.Time) *planner {
 // planSuspensions returns the steps and marks that need only the list of users, even an incomplete one.
 func (p *planner) planSuspensions() *plan {
 	for _, id := range p.ids {
-		if account, user := p.accounts[id], p.users[id]; user != nil && user.Active && !account.IsActive() {
+		if account, user := p.accounts[id], p.users[id]; user != nil && user.IsActiveAtSource() && !account.IsActive() {
 			p.mark(id, false)
 			p.steps = append(p.steps, p.deactivateDuplicates(directory.GoogleSuspendUser, id)...)
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: id, user: user, account: account})
-		} else if user == nil || !user.Active {
+		} else if user == nil || !user.IsActiveAtSource() {
 			p.rememberExclusion(account)
 		}
 	}
@@ -165,7 +165,7 @@ func (p *planner) mark(id string, selected bool) {
 func (p *planner) findLosingUsers(removals []step) []directory.ResourceID {
 	losing := make(map[directory.ResourceID]bool)
 	add := func(user *directory.User) {
-		if user.Active {
+		if user.IsActiveAtSource() {
 			losing[user.ID] = true
 		}
 	}
@@ -195,7 +195,7 @@ func (p *planner) isTooMuch(removals []step) bool {
 	}
 	active := 0
 	for _, user := range p.users {
-		if user.Active {
+		if user.IsActiveAtSource() {
 			active++
 		}
 	}

@@ -70,10 +70,10 @@ func (s snapshot) mayBeRecreatedAs(user *directory.User, account *google.User) b
 func (s snapshot) hasIDOfColleague(user *directory.User) bool {
 	isSamePerson := map[directory.ResourceID]bool{user.ID: true}
 	for other := range s.o.UsersByExternalID(user.ExternalID) {
-		if other.ID != user.ID && (other.Active || !user.Active && s.otherAccountOf(other, nil) == "") {
+		if other.ID != user.ID && (other.IsActiveAtSource() || !user.IsActiveAtSource() && s.otherAccountOf(other, nil) == "") {
 			return true
 		}
-		if user.Active && other.Source == directory.SourceSCIM {
+		if user.IsActiveAtSource() && other.Source == directory.SourceSCIM {
 			isSamePerson[other.ID] = true
 		}
 	}
@@ -107,7 +107,7 @@ func (p *planner) postponeColleagues() {
 	for _, s := range p.corrections {
 		id := s.user.ExternalID
 		p.findings.add(directory.FoundConflict, string(s.user.ID))
-		if user, account := p.users[id], p.accounts[id]; user != nil && user.Active && (account == nil || !account.IsActive()) {
+		if user, account := p.users[id], p.accounts[id]; user != nil && user.IsActiveAtSource() && (account == nil || !account.IsActive()) {
 			p.findings.add(directory.FoundSuspended, string(user.ID))
 		}
 		postponed[id] = true

@@ -22,7 +22,7 @@ func (p *planner) isUndecided(user *directory.User, linkedID string) bool {
 		return false
 	case p.o.IsGoogleTakeoverBarred(user):
 		return true
-	case !user.Active || p.absent[linkedID]:
+	case !user.IsActiveAtSource() || p.absent[linkedID]:
 		return false
 	}
 	wasDeleted := slices.ContainsFunc(p.o.RetiredLinksOf(user.ID), func(retired *directory.RetiredLink) bool {
@@ -39,7 +39,7 @@ func (p *planner) planUndecidedUsers() {
 		if record := p.o.GoogleAccount(directory.GoogleTakeover(u.user)); !record.Excluded && p.accounts[u.linkedID] != nil {
 			p.marks = append(p.marks, command.GoogleMark{Key: record.Key, Excluded: true})
 		}
-		if u.user.Active && (hasEnded(u.user.ExternalID) || hasEnded(u.linkedID)) {
+		if u.user.IsActiveAtSource() && (hasEnded(u.user.ExternalID) || hasEnded(u.linkedID)) {
 			p.steps = append(p.steps, step{kind: directory.GoogleSuspendUser, id: u.user.ExternalID, user: u.user})
 		}
 	}

@@ -30,7 +30,7 @@ func (p *planner) matchUsers() {
 			p.contested[user.ExternalID], p.contested[id] = true, true
 			continue
 		}
-		if id != user.ExternalID && !user.Active && p.o.IsSyncedFromGoogle(user.ExternalID) {
+		if id != user.ExternalID && !user.IsActiveAtSource() && p.o.IsSyncedFromGoogle(user.ExternalID) {
 			continue // The ledger may not show who deactivated this user, so neither account may reactivate it.
 		}
 		p.noteCorrection(user, id)
@@ -53,13 +53,13 @@ func (p *planner) matchUsers() {
 // a run has deactivated, who changed last.
 func (p *planner) isPreferred(user, other *directory.User, id string) bool {
 	switch {
-	case isActiveWithID(user, id) && !other.Active, isActiveWithID(other, id) && !user.Active:
-		return user.Active // The link stays with the inactive user until the next sign-in.
+	case isActiveWithID(user, id) && !other.IsActiveAtSource(), isActiveWithID(other, id) && !user.IsActiveAtSource():
+		return user.IsActiveAtSource() // The link stays with the inactive user until the next sign-in.
 	case p.rank(user) != p.rank(other):
 		return p.rank(user) > p.rank(other)
-	case user.Active != other.Active:
-		return user.Active
-	case !user.Active && user.Version != other.Version:
+	case user.IsActiveAtSource() != other.IsActiveAtSource():
+		return user.IsActiveAtSource()
+	case !user.IsActiveAtSource() && user.Version != other.Version:
 		return user.Version > other.Version
 	}
 	return p.isLinked(user, id) && !p.isLinked(other, id)
@@ -67,7 +67,7 @@ func (p *planner) isPreferred(user, other *directory.User, id string) bool {
 
 // isActiveWithID reports whether a user is active, and was provisioned with a Google ID.
 func isActiveWithID(user *directory.User, id string) bool {
-	return user.Active && user.Source == directory.SourceSCIM && user.ExternalID == id
+	return user.IsActiveAtSource() && user.Source == directory.SourceSCIM && user.ExternalID == id
 }
 
 func (p *planner) isLinked(user *directory.User, id string) bool {
@@ -116,7 +116,7 @@ func (p *planner) findUserRemovals() (removals []step) {
 		case p.absent[id] && p.isManaged(user) && isDeletionDue(user, p.o.GoogleAccount(id), addresses, p.now):
 			removals = append(removals, p.deactivateDuplicates(directory.GoogleDeactivateUser, id)...)
 			removals = append(removals, step{kind: directory.GoogleDeleteUser, id: id, user: user})
-		case user.Active && (p.absent[id] || isDeselected):
+		case user.IsActiveAtSource() && (p.absent[id] || isDeselected):
 			removals = append(removals, p.deactivateDuplicates(directory.GoogleDeactivateUser, id)...)
 			removals = append(removals, step{kind: directory.GoogleDeactivateUser, id: id, user: user})
 		}
@@ -160,7 +160,7 @@ func (p *planner) planUsers() {
 func (p *planner) planStatus(account *google.User, user *directory.User) bool {
 	id, record := account.ID, p.o.GoogleAccount(account.ID)
 	isWanted := account.IsActive() && !p.hasLeftSelection(id)
-	if !user.Active && (!record.Managed || record.Excluded) {
+	if !user.IsActiveAtSource() && (!record.Managed || record.Excluded) {
 		if account.IsActive() && p.isSelected(id) {
 			p.findings.add(directory.FoundKeptOut, string(user.ID))
 		}
@@ -169,7 +169,7 @@ func (p *planner) planStatus(account *google.User, user *directory.User) bool {
 	p.mark(id, p.isSelected(id))
 	p.markTakeover(user, id)
 	switch { // A change of the status takes its user over in the same step.
-	case isWanted && !user.Active:
+	case isWanted && !user.IsActiveAtSource():
 		p.steps = append(p.steps, step{kind: directory.GoogleReactivateUser, id: id, user: user})
 	case isWanted && !p.isManaged(user):
 		p.steps = append(p.steps, step{kind: directory.GoogleTakeOverUser, id: id, user: user})
@@ -236,7 +236,7 @@ func (p *planner) isKeptOut(account *google.User) bool {
 // isExternalIDOfLeaver finds a leaver whom the ledger keeps out only by the ID of another, linked account.
 func (p *planner) isExternalIDOfLeaver(id string) bool {
 	if user, ok := match.ProvisionedUser(p.o, id); ok {
-		return !user.Active
+		return !user.IsActiveAtSource()
 	}
 	for deleted := range p.o.DeletedUsersByName(id) {
 		if deleted.User.Source == directory.SourceSCIM && deleted.User.ExternalID == id {
@@ -249,7 +249,7 @@ func (p *planner) isExternalIDOfLeaver(id string) bool {
 // isLeaverWithoutID also finds the leavers whom the ledger has not recorded: those who were inactive at a consent below level 21.
 func (p *planner) isLeaverWithoutID(user *directory.User) bool {
 	_, isInvited := p.o.Invitation(user.ID)
-	return !user.Active && !isInvited && !p.hasGoogleID(user)
+	return !user.IsActiveAtSource() && !isInvited && !p.hasGoogleID(user)
 }
 
 func (p *planner) hasGoogleID(user *directory.User) bool {
@@ -281,7 +281,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 	}
 	for _, user := range p.usersLinkedElsewhere(account.ID, account) {
 		// The account waits until that user is taken over or deleted. A first plan shows what follows a takeover.
-		if p.sync.Started || !user.Active || p.idOf[user.ID] == "" {
+		if p.sync.Started || !user.IsActiveAtSource() || p.idOf[user.ID] == "" {
 			p.findings.add(directory.FoundConflict, string(user.ID))
 			return false
 		}
@@ -294,7 +294,7 @@ func (p *planner) mayCreate(account *google.User) bool {
 	}
 	for _, holder := range holders {
 		_, isInvited := p.o.Invitation(holder.ID)
-		givesWay := holder.Active && !p.hasGoogleID(holder) &&
+		givesWay := holder.IsActiveAtSource() && !p.hasGoogleID(holder) &&
 			(isInvited && holder.UserNameKey == address || isAwaited && holder.ID == awaiting.ID)
 		if !p.freed[holder.ID] && !givesWay {
 			p.findings.add(directory.FoundConflict, string(holder.ID))
@@ -322,7 +322,7 @@ func (p *planner) findUnmatchedUsers() {
 	}
 	for user := range p.o.AllUsers() {
 		switch r, isKnown := relations[user.ID]; {
-		case !user.Active || user.Source == directory.SourceRoot || p.idOf[user.ID] != "":
+		case !user.IsActiveAtSource() || user.Source == directory.SourceRoot || p.idOf[user.ID] != "":
 		case r.isSuspended:
 			p.findings.add(directory.FoundSuspended, string(user.ID))
 		case r.isDuplicate:

@@ -192,13 +192,13 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			continue
 		}
 		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
-			if user.Active && (r.mayBeRecreatedAs(user, r.accounts[user.ExternalID]) || domains()[directory.EmailDomain(user.Email())]) {
+			if user.IsActiveAtSource() && (r.mayBeRecreatedAs(user, r.accounts[user.ExternalID]) || domains()[directory.EmailDomain(user.Email())]) {
 				missing = append(missing, id)
 				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
 					missing, doubts[next] = append(missing, next), id
 				}
 			}
-		} else if user.Active || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
+		} else if user.IsActiveAtSource() || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
 			missing, managed[id] = append(missing, id), true
 		}
 	}
@@ -334,7 +334,8 @@ func (r reader) findLeavers() (ids []string) {
 	selected := r.selectedAccounts()
 	for user := range r.o.AllUsers() {
 		id := cmp.Or(r.o.GoogleIDOf(user), user.ExternalID)
-		if account := r.accounts[id]; account != nil && account.IsActive() && user.Active && !selected[id] && r.o.GoogleAccount(id).Selected {
+		isActive := r.accounts[id] != nil && r.accounts[id].IsActive() && user.IsActiveAtSource()
+		if isActive && !selected[id] && r.o.GoogleAccount(id).Selected {
 			ids = append(ids, id)
 		}
 	}
@@ -354,7 +355,7 @@ func (r reader) askForMissingMembers(ctx context.Context, leavers []string) {
 		if local := findGroup(r.o, id); local != nil {
 			for member, user := range missingMembers(r.o, local, r.groups[id]) {
 				// An active user who is not managed can still be the owner for whom a removal must wait.
-				if r.accounts[member] != nil && (user.Active || isManagedUser(r.o, user)) {
+				if r.accounts[member] != nil && (user.IsActiveAtSource() || isManagedUser(r.o, user)) {
 					byID[member] = true
 				}
 			}

@@ -28,11 +28,11 @@ var (
 	errSkipped = errors.New("the step was skipped")
 )
 
-// writer makes the SCIM requests of one plan.
+// writer makes the SCIM requests of one plan. They name users by SCIM ID, because a user's own ID can be another user's SCIM ID.
 type writer struct {
 	*run
 	users       map[string]*directory.User
-	provisioned map[string]string // the IDs of the users and groups that this plan has created or taken over as active, by Google's ID
+	provisioned map[string]string // the SCIM IDs of the users and groups that this plan has created or taken over as active, by Google's ID
 }
 
 // apply continues after a step that is rejected, and stops if the ledger is unavailable.
@@ -145,16 +145,16 @@ func (w writer) write(ctx context.Context, s *step) error {
 		if s.name != "" {
 			profile["userName"] = s.name
 		}
-		return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(profile), scim.Conditions{})
+		return w.patch(ctx, scim.Users, w.o.SCIMID(s.user.ID), replaceBody(profile), scim.Conditions{})
 	case directory.GoogleReactivateUser:
 		return w.reactivate(ctx, s)
 	case directory.GoogleSuspendUser, directory.GoogleDeactivateUser:
 		if !isManagedUser(w.o, s.user) {
 			return w.adopt(ctx, s, false)
 		}
-		return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(object{"active": false}), scim.Conditions{})
+		return w.patch(ctx, scim.Users, w.o.SCIMID(s.user.ID), replaceBody(object{"active": false}), scim.Conditions{})
 	case directory.GoogleDeleteUser:
-		return release(w.SCIM.Delete(ctx, w.actor, scim.Users, string(s.user.ID), scim.Conditions{}))
+		return release(w.SCIM.Delete(ctx, w.actor, scim.Users, w.o.SCIMID(s.user.ID), scim.Conditions{}))
 	case directory.GoogleCreateGroup:
 		return w.create(ctx, scim.Groups, s.id, newGroupBody(s.id, s.name))
 	case directory.GoogleRenameGroup:
@@ -189,7 +189,7 @@ func (w writer) adopt(ctx context.Context, s *step, active bool) error {
 	w.hasAdopted = true
 	err := release(w.SCIM.Adopt(ctx, w.actor, s.user, s.id, active))
 	if err == nil && active {
-		w.provisioned[s.id] = string(s.user.ID)
+		w.provisioned[s.id] = w.o.SCIMID(s.user.ID)
 	}
 	return err
 }
@@ -205,7 +205,7 @@ func (w writer) reactivate(ctx context.Context, s *step) error {
 	if !isManagedUser(w.o, s.user) {
 		return w.adopt(ctx, s, true)
 	}
-	return w.patch(ctx, scim.Users, string(s.user.ID), replaceBody(object{"active": true}), scim.IfVersion(s.user.Version))
+	return w.patch(ctx, scim.Users, w.o.SCIMID(s.user.ID), replaceBody(object{"active": true}), scim.IfVersion(s.user.Version))
 }
 
 // changeMembers leaves out the users and groups whose creation or takeover has failed. SCIM would reject them, and later runs would
@@ -218,7 +218,7 @@ func (w writer) changeMembers(ctx context.Context, s *step, body func([]string) 
 	var members []string
 	for _, id := range s.members {
 		if user := w.users[id]; user != nil && user.Source == directory.SourceSCIM {
-			members = append(members, string(user.ID))
+			members = append(members, w.o.SCIMID(user.ID))
 		} else if w.provisioned[id] != "" {
 			members = append(members, w.provisioned[id])
 		}

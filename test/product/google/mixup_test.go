@@ -138,6 +138,8 @@ func TestReadmit_givesALeaversUserToAnotherAccountOnlyIfTheLinkedOneIsDeleted(t 
 	w.change(remove, "gil")
 	regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, readmission, "")
 	w.Sync()
+	w.wantAccount("user-gil", "new", false) // The externalId changed as Gil left, so an owner must say that the account is his.
+	w.answer("user-gil", directory.HoldSamePerson)
 	w.wantAccount("user-gil", "new", true)
 }
 

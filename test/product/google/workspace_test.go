@@ -203,6 +203,12 @@ func (w *workspace) deactivateAsOwner(name string) {
 	regiontest.MustRunAsOwner(w.Tenant, do.UpdateUser, patch, w.detach(name))
 }
 
+// answer answers the question about an unconfirmed user as an owner.
+func (w *workspace) answer(id directory.ResourceID, outcome directory.HoldOutcome) api.HoldAnswered {
+	user, _ := w.State().User(id)
+	return regiontest.MustRunAsOwner(w.Tenant, do.ResolveHold, api.HoldAnswer{Answer: string(outcome), Version: user.Version}, string(id))
+}
+
 func wantError(t *testing.T, err error, part string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), part) {
