@@ -104,6 +104,15 @@ func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {
 			delete(last, event.ID)
 		}
 	}
+	for row := range p.now.SyncLog() { // The feed has no such event for a user who is blocked or unconfirmed.
+		if len(last) == 0 || !p.isAfterBackup(row.Seq, row.At) {
+			break
+		}
+		_, transition := row.SplitChanges()
+		if transition == directory.SyncReactivated && directory.IsProviderActor(row.Actor) && row.Seq > last[row.ID] {
+			delete(last, row.ID)
+		}
+	}
 	activated := make(map[directory.ResourceID]bool, len(last))
 	for id := range last {
 		activated[id] = true
@@ -129,17 +138,18 @@ func (p *planner) findUsersRestoredAfterIdPDeletion() map[directory.ResourceID]b
 // the backup, because identity providers rename leavers.
 type leaverEmails struct {
 	deprovisioned map[string]bool // The identity provider has deactivated or deleted the user.
-	deactivated   map[string]bool // The user is inactive, and may have been converted after the identity provider deactivated them.
+	deactivated   map[string]bool // The user is inactive for another reason, such as a block, or was converted after a deactivation.
 }
 
 func (p *planner) findLeaverEmails() *leaverEmails {
 	leavers := &leaverEmails{deprovisioned: make(map[string]bool), deactivated: make(map[string]bool)}
-	add := func(user *directory.User, seq uint64, at directory.Time) {
-		if !p.isAfterBackup(seq, at) || user.Active && user.Source != directory.SourceSCIM {
+	add := func(user *directory.User, seq uint64, at directory.Time, isDeleted bool) {
+		isDeprovisioned := user.Source == directory.SourceSCIM && (isDeleted || !user.IsActiveAtSource())
+		if !p.isAfterBackup(seq, at) || (user.Active && !isDeprovisioned) {
 			return
 		}
 		addresses := leavers.deactivated
-		if user.Source == directory.SourceSCIM {
+		if isDeprovisioned {
 			addresses = leavers.deprovisioned
 		}
 		for _, address := range userNameAndEmails(user) {
@@ -153,11 +163,11 @@ func (p *planner) findLeaverEmails() *leaverEmails {
 	}
 	for user := range p.now.AllUsers() {
 		if !user.Active {
-			add(user, user.Version, user.Modified)
+			add(user, user.Version, user.Modified, false)
 		}
 	}
 	for deleted := range p.now.DeletedUsers() {
-		add(deleted.User, deleted.Seq, deleted.Deleted)
+		add(deleted.User, deleted.Seq, deleted.Deleted, true)
 	}
 	return leavers
 }

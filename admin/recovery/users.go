@@ -9,7 +9,8 @@ import (
 )
 
 // restoreUsers restores manually deleted users, provided that the ledger still has their records. It also restores
-// invited users' data. Deactivated users are reactivated only if the caller selects them.
+// invited users' data. Deactivated users are reactivated only if the caller selects them. No step lifts a block or
+// answers a question about a user, because steps set only the status at the user's source.
 func (p *planner) restoreUsers() {
 	if p.leavers == nil {
 		p.leavers = p.findLeaverEmails()
@@ -20,7 +21,7 @@ func (p *planner) restoreUsers() {
 			// A user who has not changed between the backup and the deletion was not restored in between.
 			p.restoreDeletedUser(deleted, restoredBefore[old.ID] || evicted && deleted.User.Version != old.Version)
 		}
-		if current, ok := p.now.User(old.ID); ok && old.Active && !current.Active {
+		if current, ok := p.now.User(old.ID); ok && old.IsActiveAtSource() && !current.IsActiveAtSource() {
 			p.applyStep(newUserStep(changeRevert, current,
 				newReplaceUserCommand(current, current, true)).requireOptIn("this user was deactivated"))
 		}
@@ -38,7 +39,9 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, restoredBef
 	hasAddressIn := func(addresses map[string]bool) bool {
 		return slices.ContainsFunc(userNameAndEmails(user), func(address string) bool { return addresses[address] })
 	}
-	switch {
+	switch holder, ok := p.now.ResolveSCIMID(false, p.then.SCIMID(user.ID)); {
+	case ok && holder != user.ID:
+		s = s.requireOptIn("the identity provider gave this user's record to a different person")
 	case user.Source == directory.SourceSCIM || directory.IsProviderActor(deleted.Actor):
 		s = s.requireOptIn("the identity provider deleted this user")
 	case deleted.Actor == "" || restoredBefore || isOlderThanErasures(p.then, p.now.region):
@@ -56,10 +59,12 @@ func (p *planner) restoreDeletedUser(deleted *directory.DeletedUser, restoredBef
 
 func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	const reasonAddressChanged = "this user now has a different email address"
-	switch {
+	switch isActive := current.IsActiveAtSource(); {
+	case current.Restrictions != 0 && old.ExternalID != current.ExternalID:
+		// An earlier externalId would end the question about this user, or take the block away from the current externalId.
 	case old.UserNameKey != current.UserNameKey && len(old.Emails) == 1:
 		move := &command.MoveUser{
-			ID: old.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(old).WithActive(current.Active),
+			ID: old.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(old).WithActive(isActive),
 		}
 		p.applyStep(newUserStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:
@@ -68,9 +73,9 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	case old.UserNameKey != current.UserNameKey, !slices.Equal(old.Emails, current.Emails):
 		// A user who was converted from SCIM can have several addresses, which MoveUser does not accept.
 		p.applyStep(newUserStep(changeRevert, old,
-			newReplaceUserCommand(current, old, current.Active)).requireOptIn(reasonAddressChanged))
-	case directory.WithActive(old.Attributes.Text(), current.Active) != current.Attributes.Text():
-		p.applyStep(newUserStep(changeRevert, old, newReplaceUserCommand(current, old, current.Active)))
+			newReplaceUserCommand(current, old, isActive)).requireOptIn(reasonAddressChanged))
+	case directory.WithActive(old.Attributes.Text(), isActive) != current.Attributes.Text():
+		p.applyStep(newUserStep(changeRevert, old, newReplaceUserCommand(current, old, isActive)))
 	}
 }
 
@@ -88,7 +93,8 @@ func (p *planner) revertManualUserChanges() {
 			}
 		}
 		isManual := activated[user.ID] || user.Source != directory.SourceSCIM
-		if old != nil && !old.Active && user.Active && (isManual || evicted) {
+		wasActivated := old != nil && !old.IsActiveAtSource() && user.IsActiveAtSource()
+		if wasActivated && (isManual || evicted) {
 			deactivation := newReplaceUserCommand(user, user, false)
 			deactivation.KeepInvitations = p.now.region.Level() >= command.Level15
 			s := newUserStep(changeRevert, user, deactivation)
