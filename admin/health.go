@@ -195,13 +195,17 @@ func findRecentSyncSuccesses(o *state.Organization) map[syncSubject]directory.Ti
 // findLastChange returns when the user or group of a request last changed, or 0 if it does not exist. Asking the record
 // avoids a scan of the sync log, which can have a million rows.
 func findLastChange(o *state.Organization, row *directory.SyncRow) directory.Time {
-	if user, ok := o.User(row.ID); ok {
+	id, ok := o.ResolveSCIMID(row.Resource == "Group", string(row.ID))
+	if !ok {
+		id = row.ID
+	}
+	if user, ok := o.User(id); ok {
 		return user.Modified
 	}
-	if group, ok := o.Group(row.ID); ok {
+	if group, ok := o.Group(id); ok {
 		return group.Modified
 	}
-	if deleted, ok := o.DeletedUser(row.ID); ok {
+	if deleted, ok := o.DeletedUser(id); ok {
 		return deleted.Deleted
 	}
 	if row.Resource == "Group" {

@@ -29,9 +29,11 @@ type testEnv struct {
 	actor  scim.Actor
 }
 
-func newTestEnv(t testing.TB) *testEnv {
+func newTestEnv(t testing.TB) *testEnv { return newTestEnvAtLevel(t, command.MaxLevel) }
+
+func newTestEnvAtLevel(t testing.TB, level uint64) *testEnv {
 	t.Helper()
-	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, level)}
 	env.Engine = scim.New(scim.Deps{
 		Proposer: env.ledger, Viewer: env.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
 		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: env.ledger.Now,
