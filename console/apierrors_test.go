@@ -36,7 +36,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		"../fsm/directory/*.go", "../events/webhook/*.go", "../internal/saml/metadata.go",
 		"../internal/saml/certificate.go", "../internal/saml/der.go",
 		"../fsm/access.go", "../fsm/invitation.go", "../fsm/lifecycle.go", "../fsm/lossrestore.go",
-		"../fsm/owner.go", "../fsm/role.go", "../fsm/root.go",
+		"../fsm/hold.go", "../fsm/linkaccount.go", "../fsm/restriction.go", "../fsm/owner.go", "../fsm/role.go", "../fsm/root.go",
 		"../fsm/googlesync.go", "../scim/googlesync/*.go", "../httpapi/googleconsent.go",
 		"../fsm/settings.go", "../fsm/team.go", "../fsm/user.go", "../fsm/webhook.go")
 	if found < 200 {

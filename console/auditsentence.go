@@ -39,6 +39,10 @@ func (req *Request) describeAuditRow(
 		}
 	case row.Event == "users.renamed", row.Event == "google.approved", row.Event == "google.readmitted":
 		details = nil
+	case row.Event == "user.linked":
+		details = nil // The detail is the connection's ID.
+	case row.Event == "account.declined", row.Event == "account.refused":
+		details = []auditPhrase{{Name: req.Language.Text(holdCauses[row.Detail].Title)}}
 	case row.Event == "team.changed" && findAuditChange(row, "name").Old != "":
 		format = "{actor} renamed the team {subject}"
 	case row.Event == "team.changed" && len(row.Changes) > 0:
@@ -124,6 +128,9 @@ func chooseGrantSentence(grants []auditPhrase) string {
 var auditEvents = map[string]string{
 	"access.changed":                     "{actor} changed the access of {subject}",
 	"access.rules_changed":               "{actor} changed the group mappings",
+	"account.allowed":                    "{actor} stopped refusing an account",
+	"account.declined":                   "{actor} answered that a held account belongs to a different person",
+	"account.refused":                    "{actor} refused a held account",
 	"api.changed":                        "{actor} saved the API {subject}",
 	"api.deleted":                        "{actor} deleted the API {subject}",
 	"application.changed":                "{actor} saved the application {subject}",
@@ -186,6 +193,7 @@ var auditEvents = map[string]string{
 	"organization.restored":              "{actor} restored the deleted organization {subject}",
 	"organization.resumed":               "{actor} lifted the suspension of {subject}",
 	"organization.suspended":             "{actor} suspended the organization {subject}",
+	"organization.takeover_allowed":      "{actor} let directory sync take over users who get their groups from sign-ins",
 	"region.restored":                    "{actor} confirmed the restore of the region",
 	"request.active":                     "{actor} enabled the connection {subject}",
 	"request.applied":                    "{actor} applied the request for the disabled connection {subject}",
@@ -217,18 +225,22 @@ var auditEvents = map[string]string{
 	"team.reference_id_changed":          "{actor} changed the reference ID of the team {subject}",
 	"token.created":                      "{actor} created the SCIM token {subject}",
 	"token.revoked":                      "{actor} revoked the SCIM token {subject}",
+	"user.blocked":                       "{actor} blocked {subject}",
 	"user.changed":                       "{actor} updated {subject}",
+	"user.confirmed":                     "{actor} confirmed that {subject} is the same person as before",
 	"user.created":                       "{subject} was added",
 	"user.deleted":                       "{actor} deleted {subject}",
 	"user.erased":                        "{actor} erased {subject}",
-	"user.handed_over":                   "{actor} took over the imported user {subject}",
+	"user.handed_over":                   "{actor} took over the user {subject}",
 	"user.invited":                       "{actor} invited {subject}",
 	"user.invited_again":                 "{actor} resent the invitation to {subject}",
+	"user.linked":                        "{actor} linked an account to {subject}",
 	"user.moved":                         "{actor} changed the email address of {subject}",
 	"user.phone_changed":                 "{actor} changed the phone number of {subject}",
 	"user.reference_id_changed":          "{actor} changed the reference ID of {subject}",
 	"user.replaced":                      "{actor} replaced a user with {subject}",
 	"user.restored":                      "{actor} restored {subject}",
+	"user.unblocked":                     "{actor} unblocked {subject}",
 	"users.converted":                    "{actor} changed who manages %d users",
 	"users.renamed":                      "{actor} changed the user names of %d users",
 	"webhook.changed":                    "{actor} saved the webhook {subject}",

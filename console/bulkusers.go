@@ -42,7 +42,16 @@ var (
 		Title: "Activate %d users?", Button: "Activate",
 		Text: "Activated users can sign in, and their roles and teams apply again.",
 		list: userBulkList, requires: api.Do.UpdateUser, done: "%d users are now active.",
-		skipManaged: true, apply: func(req *Request, id string) error { return req.setUserActive(id, true) },
+		skipManaged: true, apply: (*Request).activateUser,
+	}
+	blockUsers = bulkAction{
+		Title: "Block %d users?", Button: "Block access", Destructive: true,
+		Text: "Blocked users are signed out and cannot sign in, whatever your identity provider sends. Directory sync keeps updating them, and their roles and teams are kept for when you unblock them.",
+		list: userBulkList, requires: api.Do.BlockUser, done: "%d users are now blocked.",
+		spareCaller: true, apply: func(req *Request, id string) error {
+			_, err := runOp(req, api.Do.BlockUser, api.None{}, id)
+			return err
+		},
 	}
 	deactivateUsers = bulkAction{
 		Title: "Deactivate %d users?", Button: "Deactivate", Destructive: true,
@@ -78,6 +87,18 @@ var (
 		},
 	}
 )
+
+// activateUser rejects a user who would stay inactive, so that the result does not claim otherwise.
+func (req *Request) activateUser(id string) error {
+	user, err := runOp(req, api.Do.GetUser, api.None{}, id)
+	switch {
+	case err != nil:
+		return err
+	case user.Blocked || user.Unconfirmed:
+		return directory.Errorf(directory.KindConflict, "", "this user is blocked or waits for an answer; continue on the user’s page")
+	}
+	return req.setUserActive(id, true)
+}
 
 func (req *Request) convertUser(id, to string) error {
 	_, err := runOp(req, api.Do.ConvertUsers, api.UserConversion{IDs: []string{id}, To: to})

@@ -3,7 +3,9 @@ package console
 import (
 	"cmp"
 	"maps"
+	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/internal/api"
@@ -16,6 +18,7 @@ type confirmPrompt struct {
 	TitleArg    string             // name of the affected resource, inserted into Title
 	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
 	Impact      *impact            // nil if there is a Preview, or if the action needs no numbers
+	Effects     []string           // what a dry run says, translated
 	Action      string             // action to run when the user confirms
 	Hidden      []Value            // hidden fields that are submitted with the confirmation
 	Button      string
@@ -28,20 +31,31 @@ func withConfirmation(prompt confirmPrompt, action Action) Action {
 		if req.Form.Has("sure") {
 			return action(req)
 		}
-		prompt := prompt
-		prompt.Action = req.Form.Get("do")
-		if prompt.TitleArg == "" && strings.Contains(prompt.Title, "%s") {
-			prompt.TitleArg = cmp.Or(req.Form.Get("name"), req.Form.Get("user"))
-		}
-		for _, name := range slices.Sorted(maps.Keys(req.Form)) {
-			for _, value := range req.Form[name] {
-				if name != "do" {
-					prompt.Hidden = append(prompt.Hidden, Value{name, value})
-				}
+		return req.askToConfirm(prompt), nil
+	}
+}
+
+// askToConfirm shows a prompt whose button submits the request's form again, with the field "sure".
+func (req *Request) askToConfirm(prompt confirmPrompt) Result {
+	prompt.Action = req.Form.Get("do")
+	if prompt.TitleArg == "" && strings.Contains(prompt.Title, "%s") {
+		prompt.TitleArg = cmp.Or(req.Form.Get("name"), req.Form.Get("user"))
+	}
+	for _, name := range slices.Sorted(maps.Keys(req.Form)) {
+		for _, value := range req.Form[name] {
+			if name != "do" {
+				prompt.Hidden = append(prompt.Hidden, Value{name, value})
 			}
 		}
-		return Result{File: "question", Data: prompt}, nil
 	}
+	return Result{File: "question", Data: prompt}
+}
+
+// withDryRunUntilConfirmed returns a copy of an operation's form values, which asks for a dry run unless the user has confirmed.
+func (req *Request) withDryRunUntilConfirmed(values url.Values) url.Values {
+	values = maps.Clone(values)
+	values.Set("dry_run", strconv.FormatBool(!req.Form.Has("sure")))
+	return values
 }
 
 // withUserConfirmation is like withConfirmation for an action on the page's user, or on the one in the form field "user". The

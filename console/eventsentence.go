@@ -58,6 +58,8 @@ var eventSentences = map[string]string{
 	"group.member.added":           "{user} was added to the group {group}",
 	"group.member.removed":         "{user} was removed from the group {group}",
 	"group.updated":                "The group {group} was updated",
+	"held_sign_in.created":         "A sign-in was held for an owner’s answer",
+	"held_sign_in.resolved":        "A held sign-in was resolved",
 	"organization.created":         "The organization {organization} was created",
 	"organization.deleted":         "The organization {organization} was deleted",
 	"organization.moved":           "The organization {organization} moved to another cluster",

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 )
@@ -231,6 +232,37 @@ type signInRow struct {
 	Sentence      sentence
 	ReasonText    string         // English explanation of a refusal
 	MissingDomain *missingDomain // if set, it explains the refusal better than ReasonText
+	Questions     []holdView     // for a held sign-in, the open questions that it may have raised
+}
+
+// IsHeld reports whether the sign-in raised a question for the owners.
+func (r signInRow) IsHeld() bool { return r.Exact == "held" }
+
+// mayHaveRaised compares what both records have. An entry does not name the account, so it can fit several questions.
+func (r signInRow) mayHaveRaised(hold holdView) bool {
+	hasSameAddress := r.Email == "" || hold.Account.Email == "" || directory.Fold(r.Email) == directory.Fold(hold.Account.Email)
+	isSameAccount := hold.IsAboutUser() || (r.Connection == hold.Account.Connection && hasSameAddress)
+	isRecent := r.At.After(hold.First.Add(-time.Minute)) // The entry has the time of the node, and the question that of the ledger.
+	return isSameAccount && isRecent && hold.findCandidate(r.User) != nil
+}
+
+// addQuestions adds the open questions to the held sign-ins, whose sentences then name the account and not a user.
+func (req *Request) addQuestions(rows []signInRow, holds []holdView) {
+	for i := range rows {
+		row := &rows[i]
+		if !row.IsHeld() {
+			continue
+		}
+		open := slices.Clone(holds)
+		if own, err := runOp(req, api.Do.GetHold, api.None{}, row.User); err == nil { // Only an unconfirmed user has a question.
+			open = append(open, req.newHoldView(own))
+		}
+		row.Questions = newestQuestions(slices.DeleteFunc(open, func(hold holdView) bool { return !row.mayHaveRaised(hold) }))
+		if len(row.Questions) == 1 {
+			account := sentencePart{Name: row.Questions[0].Label()}
+			row.Sentence = req.buildSentence("The sign-in of the account {subject} was held", sentencePart{}, account)
+		}
+	}
 }
 
 // EvidenceText says in English why the sign-in linked the account, or returns "" if it did not.
@@ -251,10 +283,12 @@ func (req *Request) newSignInRow(row api.SignInRow) signInRow {
 		subject = sentencePart{Text: req.Language.Text("An unknown user")}
 	}
 	if row.Outcome == "refused" {
-		return signInRow{
-			SignInRow: row, Sentence: req.buildSentence("{subject} could not sign in", sentencePart{}, subject),
-			ReasonText: explainRefusal(row.Exact),
+		view, format := signInRow{SignInRow: row, ReasonText: explainRefusal(row.Exact)}, "{subject} could not sign in"
+		if view.IsHeld() && row.UserName != "" {
+			format = "A sign-in that may belong to {subject} was held"
 		}
+		view.Sentence = req.buildSentence(format, sentencePart{}, subject)
+		return view
 	}
 	return signInRow{SignInRow: row, Sentence: req.buildSentence(signInSentences[row.Method], sentencePart{}, subject)}
 }
@@ -266,5 +300,12 @@ func showSignIns(req *Request) (any, error) {
 	}
 	page := newLogPage(req, "/sign-ins", collections.Map(log.Rows, req.newSignInRow), log.NextPage)
 	page.Oldest = log.Oldest
+	if slices.ContainsFunc(page.Rows, signInRow.IsHeld) {
+		holds, err := listHeldAccounts(req)
+		if err != nil {
+			return nil, err
+		}
+		req.addQuestions(page.Rows, holds)
+	}
 	return page, addMissingDomains(req, page.Rows)
 }

@@ -5,6 +5,7 @@ var OrganizationPages = withSearchPage(
 	overviewPages,
 	setupPages,
 	peoplePages,
+	holdPages,
 	teamPages,
 	groupPages,
 	mappingPages,

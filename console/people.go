@@ -21,7 +21,7 @@ var peoplePages = []Page{
 			"invite":    withOwnerConfirmation(inviteUser),
 			"hand-over": convertToSCIM.run, "take": manageManually.run, "add-to-team": addUsersToTeam,
 			"activate": activateUsers.run, "deactivate": deactivateUsers.run, "sign-out": signOutUsers.run,
-			"delete": deleteUsers.run, "reinvite": resendInvitations.run,
+			"delete": deleteUsers.run, "reinvite": resendInvitations.run, "block": blockUsers.run,
 		},
 	},
 	{
@@ -31,6 +31,7 @@ var peoplePages = []Page{
 		},
 	},
 	userPage,
+	takeoverPage,
 }
 
 // peopleList is the data for the list of users.
@@ -48,12 +49,13 @@ type peopleList struct {
 }
 
 // userPermissions records which of the optional columns, sections and buttons about users the caller gets.
-type userPermissions struct{ Change, SetStatus, AddToTeam, SignOut, ReadLogs, Export bool }
+type userPermissions struct{ Change, SetStatus, Block, AddToTeam, SignOut, ReadLogs, Export bool }
 
 func newUserPermissions(caller api.Caller) userPermissions {
 	return userPermissions{
 		Change:    api.Do.UpdateUser.Allows(caller),
 		SetStatus: api.Do.UpdateUser.Allows(caller) && caller.Authority.AtLeast(api.Owner),
+		Block:     api.Do.BlockUser.Allows(caller),
 		AddToTeam: api.Do.PutTeamMember.Allows(caller),
 		SignOut:   api.Do.EndUserSessions.Allows(caller),
 		ReadLogs:  api.Do.GetUserActivity.Allows(caller),

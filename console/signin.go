@@ -124,6 +124,7 @@ type connectionDetails struct {
 	// findOverridingConnectionName.
 	OverriddenBy     string
 	PendingRequestID string // ID of the pending request to change the connection, if any
+	ReliesOnNames    bool   // see markReassignableNames
 }
 
 // LastSignIn returns the time of the last sign-in, or nil if the log has none or the caller may not read it.
@@ -281,6 +282,9 @@ func showSingleSignOn(req *Request) (any, error) {
 		return nil, err
 	}
 	if err := checkSuspectClients(req, data.Connections); err != nil {
+		return nil, err
+	}
+	if err := markReassignableNames(req, data.Connections); err != nil {
 		return nil, err
 	}
 	if data.Requests, err = loadPendingRequests(req); err != nil {

@@ -25,6 +25,10 @@ var userPage = Page{
 		"sign-out":   signOutUser,
 		"export":     exportUser,
 		"unlink":     unlinkUser,
+		"link":       linkAccount,
+		"move-link":  linkAccount,
+		"block":      blockUser,
+		"unblock":    unblockUser,
 	},
 }
 
@@ -39,6 +43,7 @@ type personData struct {
 	Sessions    []api.PersonSession // empty if the caller may not see sessions
 	HasSessions bool                // the page has a section for sessions
 	Links       *userLinks          // nil if the caller may not see links
+	Questions   []holdView          // the held sign-ins that name the user; empty if the caller may not see them
 	Activity    *userActivity       // nil if the caller may not read the logs
 	StatusCause *datedSentence      // who deactivated or deleted the user; nil if that is unknown
 
@@ -70,6 +75,15 @@ func (p personData) IsProvisioned() bool { return p.Source == "scim" }
 // IsEditable reports whether the page offers to change the user.
 func (p personData) IsEditable() bool { return p.May.Change && !p.IsProvisioned() && p.Deleted == nil }
 
+// IsRestricted reports whether the user is inactive whatever their source says.
+func (p personData) IsRestricted() bool { return p.Blocked || p.Unconfirmed }
+
+// IsActiveAtSource returns the status that the identity provider or an owner's edit has set.
+func (p personData) IsActiveAtSource() bool { return *cmp.Or(p.ActiveAtSource, &p.Active) }
+
+// CanBeBlocked reports whether the page offers to block or unblock the user.
+func (p personData) CanBeBlocked() bool { return p.May.Block && p.Source != "root" && p.Deleted == nil }
+
 // PrimaryEmail returns the user's primary email address, or "" if there is none.
 func (p personData) PrimaryEmail() string { return strings.Join(p.Emails[:min(len(p.Emails), 1)], "") }
 
@@ -79,8 +93,15 @@ func showPerson(req *Request) (any, error) {
 		return nil, err
 	}
 	data := &personData{UserWithGroups: user, May: newUserPermissions(req.Caller)}
+	holds, err := listHeldAccounts(req)
+	if err != nil {
+		return nil, err
+	}
+	if err := data.loadQuestions(req, holds); err != nil {
+		return nil, err
+	}
 	if data.May.ReadLogs {
-		if err := data.loadActivity(req); err != nil {
+		if err := data.loadActivity(req, holds); err != nil {
 			return nil, err
 		}
 	}
@@ -107,7 +128,7 @@ func showPerson(req *Request) (any, error) {
 		data.Sessions = sessions.Sessions
 	}
 	if api.Do.ListUserLinks.Allows(req.Caller) {
-		if data.Links, err = loadUserLinks(req); err != nil {
+		if data.Links, err = loadUserLinks(req, &user.User); err != nil {
 			return nil, err
 		}
 	}
@@ -115,6 +136,17 @@ func showPerson(req *Request) (any, error) {
 		err = data.loadAccess(req)
 	}
 	return data, err
+}
+
+func (p *personData) loadQuestions(req *Request, holds []holdView) error {
+	p.Questions = slices.DeleteFunc(slices.Clone(holds), func(h holdView) bool { return h.findCandidate(p.ID) == nil })
+	p.Questions = newestQuestions(p.Questions)
+	if !p.Unconfirmed || p.Deleted != nil || !api.Do.GetHold.Allows(req.Caller) {
+		return nil
+	}
+	own, err := runOp(req, api.Do.GetHold, api.None{}, p.ID)
+	p.Questions = append(p.Questions, req.newHoldView(own))
+	return err
 }
 
 func (p *personData) loadAccess(req *Request) error {
@@ -132,7 +164,7 @@ func (p *personData) loadAccess(req *Request) error {
 	return err
 }
 
-func (p *personData) loadActivity(req *Request) error {
+func (p *personData) loadActivity(req *Request, holds []holdView) error {
 	found, err := runOp(req, api.Do.GetUserActivity, api.None{}, req.ID)
 	if err != nil {
 		return err
@@ -143,7 +175,9 @@ func (p *personData) loadActivity(req *Request) error {
 		Audit:      collections.Map(found.Audit, req.newAuditRow),
 		LastSignIn: found.LastSignIn,
 	}
-	if rows := p.Activity.SignIns; len(rows) > 0 && rows[0].Outcome == "refused" {
+	req.addQuestions(p.Activity.SignIns, holds)
+	// A held sign-in has a banner of its own while it is open, and may have been someone else's.
+	if rows := p.Activity.SignIns; len(rows) > 0 && rows[0].Outcome == "refused" && !rows[0].IsHeld() {
 		p.Activity.Refusal = &rows[0]
 	}
 	if d := found.Deactivation; d != nil {
@@ -187,6 +221,15 @@ var deactivateUser = withUserConfirmation(confirmPrompt{
 }, func(req *Request) (Result, error) {
 	return Result{Text: "The user was deactivated."}, req.setUserActive(req.ID, false)
 })
+
+var blockUser = withUserConfirmation(confirmPrompt{
+	Title: "Block %s?", Text: blockUsers.Text, Button: "Block access",
+}, newButtonAction(api.Do.BlockUser, Result{Text: "The user was blocked."}))
+
+var unblockUser = withUserConfirmation(confirmPrompt{
+	Title: "Unblock %s?", Button: "Unblock",
+	Text: "The user gets their roles and teams back and can sign in again, unless they are deactivated or wait for an answer.",
+}, newButtonAction(api.Do.UnblockUser, Result{Text: "The user was unblocked."}))
 
 func (req *Request) setUserActive(id string, active bool) error {
 	patch, err := api.NewPatch[api.UserChange](map[string]bool{"active": active})

@@ -92,6 +92,7 @@ var labels = map[string]string{
 	"address changed":         "Address changed",
 	"took the place of":       "Replaces",
 	"at the first sign-in":    "At the first sign-in",
+	"for a held sign-in":      "For a held sign-in",
 
 	"since":              "From",
 	"until":              "To",

@@ -1,0 +1,263 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/collections"
+)
+
+const holdsPath = "/held-sign-ins"
+
+var holdPages = []Page{
+	{
+		Path: holdsPath, Title: "Held sign-ins", Section: sectionUsers, File: "held-sign-ins", Requires: api.Do.ListHolds, Show: showHolds,
+		Actions: map[string]Action{"answer-all": answerAllHolds, "allow": allowAccount},
+	},
+	{
+		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold, Show: showHold,
+		Actions: map[string]Action{"same-person": answerSamePerson, "different-person": answerDifferentPerson, "refuse": refuseAccount},
+	},
+}
+
+// holdCause explains in English why the rules cannot say whose account it is.
+type holdCause struct{ Title, Text string }
+
+// holdCauses is keyed by the name of the cause in the API.
+var holdCauses = map[string]holdCause{
+	"new_account": {
+		"Another account with the same name",
+		"The user has or had another account at this identity provider. Either it was created again, or someone else now has the name.",
+	},
+	"other_connection": {
+		"Account at another connection",
+		"The user already signs in through another connection, and no ID shows that both accounts belong to the same person.",
+	},
+	"changed_names": {
+		"Changed name or address",
+		"The account has no permanent ID, and its names or the user’s have changed. Either the person was renamed, or someone else now has the name.",
+	},
+	"conflicting_names": {"Conflicting names", "The account’s user name, email address and ID do not point to exactly one user."},
+	"leaver": {
+		"Name or ID of someone who has left",
+		"The account has the ID or a name of a user who was deactivated or deleted. Either that person is back, or someone else now has the name.",
+	},
+	"outside_domains": {
+		"Address outside your domains",
+		"Only an address outside your verified domains points to the user, and your identity provider cannot vouch for such an address.",
+	},
+	"duplicate": {
+		"Possible duplicate",
+		"Directory sync wants to give a user the name of another user, who was created at their first sign-in. They may be the same person.",
+	},
+	"changed_external_id": {
+		"Reactivated with another external ID",
+		"The user was deactivated, and now has another external ID. Either the same person is back, or your identity provider has reused the record for someone new. The user stays inactive until you answer.",
+	},
+}
+
+// holdView is a held sign-in, prepared for display.
+type holdView struct {
+	api.Hold
+	URL string
+}
+
+func (req *Request) newHoldView(hold api.Hold) holdView {
+	return holdView{hold, req.URL(holdsPath + "/" + url.PathEscape(hold.ID))}
+}
+
+// Why explains the cause.
+func (h holdView) Why() holdCause { return holdCauses[h.Cause] }
+
+// IsAboutUser reports whether the question is about a user whose external ID has changed, and not about an account that signed in.
+func (h holdView) IsAboutUser() bool { return h.Cause == directory.HoldChangedExternalID.String() }
+
+// IsAboutDuplicate reports whether the account signs in as the second candidate, who may be a duplicate of the first.
+func (h holdView) IsAboutDuplicate() bool { return h.Cause == directory.HoldDuplicate.String() }
+
+// Label returns the value by which an owner most easily recognizes the account.
+func (h holdView) Label() string {
+	return cmp.Or(slices.Concat([]string{h.Account.Email}, h.Account.UserNames, []string{h.Account.Subject})...)
+}
+
+// Values returns what the identity provider has sent, without repetitions.
+func (h holdView) Values() (values []string) {
+	a := &h.Account
+	id := cmp.Or(a.Subject, a.ExternalID)
+	if _, nameID, _ := strings.Cut(id, ":"); slices.Contains(a.UserNames, nameID) { // A SAML subject is the NameID with a prefix.
+		id = nameID
+	}
+	for _, value := range slices.Concat([]string{a.Name, a.Email}, a.UserNames, []string{id}) {
+		if value != "" && !slices.Contains(values, value) {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// findCandidate returns the candidate with the given ID, or nil.
+func (h holdView) findCandidate(user string) *api.HoldCandidate {
+	return findFirstMatch(h.Candidates, func(c api.HoldCandidate) bool { return c.User == user })
+}
+
+// holdList is the data for the list of held sign-ins.
+type holdList struct {
+	Groups      []holdGroup
+	IsFiltered  bool
+	Full        bool
+	MayAnswer   bool
+	Refused     []refusedAccount
+	NextRefused string
+}
+
+// holdGroup is one page of the held sign-ins with one cause.
+type holdGroup struct {
+	api.HoldsByCause
+	Why  holdCause
+	Rows []holdView
+	Next string
+}
+
+type refusedAccount struct {
+	api.RefusedAccount
+	By actorView
+}
+
+const (
+	holdsPerPage = 25
+	// paramRefusedPage pages through the refused accounts, which share their page with another list.
+	paramRefusedPage = "refused_page_token"
+)
+
+func showHolds(req *Request) (any, error) {
+	selected := req.Query.Get("cause")
+	summary, err := runOpWithForm(req, api.Do.ListHolds, url.Values{"cause": {selected}, "page_size": {"1"}})
+	if err != nil {
+		return nil, err
+	}
+	data := &holdList{IsFiltered: selected != "", Full: summary.Full, MayAnswer: api.Do.ResolveHolds.Allows(req.Caller)}
+	for _, count := range summary.Count {
+		query := api.HoldQuery{Cause: count.Cause, Paging: api.Paging{PageSize: holdsPerPage}}
+		if count.Cause == selected {
+			query.PageToken = req.Query.Get("page_token")
+		} else if data.IsFiltered {
+			continue
+		}
+		page, err := runOp(req, api.Do.ListHolds, query)
+		if err != nil {
+			return nil, err
+		}
+		group := holdGroup{HoldsByCause: count, Why: holdCauses[count.Cause], Rows: collections.Map(page.Holds, req.newHoldView)}
+		if page.NextPageToken != "" {
+			group.Next = req.URL(holdsPath) + "?" + url.Values{"cause": {count.Cause}, "page_token": {page.NextPageToken}}.Encode()
+		}
+		data.Groups = append(data.Groups, group)
+	}
+	if data.IsFiltered {
+		return data, nil
+	}
+	return data, data.loadRefusedAccounts(req)
+}
+
+func (l *holdList) loadRefusedAccounts(req *Request) error {
+	page, err := runOp(req, api.Do.ListRefusedAccounts, api.Paging{PageToken: req.Query.Get(paramRefusedPage)})
+	actors := make(map[string]actorView)
+	for _, account := range page.Accounts {
+		l.Refused = append(l.Refused, refusedAccount{account, req.lookupActor(account.Actor, actors)})
+	}
+	if page.NextPageToken != "" {
+		l.NextRefused = req.URL(holdsPath) + "?" + url.Values{paramRefusedPage: {page.NextPageToken}}.Encode() + "#refused"
+	}
+	return err
+}
+
+// listHeldAccounts returns all questions about accounts, or none if the caller may not see them. It leaves out the questions about
+// users, because their number has no limit.
+func listHeldAccounts(req *Request) (all []holdView, err error) {
+	if !api.Do.ListHolds.Allows(req.Caller) {
+		return nil, nil
+	}
+	summary, err := runOp(req, api.Do.ListHolds, api.HoldQuery{Paging: api.Paging{PageSize: 1}})
+	for _, count := range summary.Count {
+		query := api.HoldQuery{Cause: count.Cause, Paging: api.Paging{PageSize: 200}}
+		for hasMore := count.Cause != directory.HoldChangedExternalID.String(); hasMore; hasMore = query.PageToken != "" {
+			page, err := runOp(req, api.Do.ListHolds, query)
+			if err != nil {
+				return nil, err
+			}
+			all, query.PageToken = append(all, collections.Map(page.Holds, req.newHoldView)...), page.NextPageToken
+		}
+	}
+	return all, err
+}
+
+// maxShownQuestions limits the questions in a user's page and in a log entry, because any number of accounts can wait for one user.
+const maxShownQuestions = 3
+
+func newestQuestions(holds []holdView) []holdView {
+	slices.SortStableFunc(holds, func(a, b holdView) int { return b.Last.Compare(a.Last) })
+	return holds[:min(len(holds), maxShownQuestions)]
+}
+
+// bulkAnswerPreview is the data for the confirmation of an answer to all held sign-ins with one cause.
+type bulkAnswerPreview struct {
+	api.HoldsAnswered
+	Cause    string
+	Included []holdView
+	LeftOpen []skippedHold
+}
+
+type skippedHold struct {
+	holdView
+	Reason string // in English
+}
+
+// skipReasons is keyed by the name of the reason in the API.
+var skipReasons = map[string]string{
+	"privileged":        "The user is an owner or an administrator.",
+	"not_one_candidate": "The account does not point to exactly one active user.",
+	"contested":         "Another account waits for the same user.",
+	"changed":           "The account or the user has changed.",
+	"rejected":          "The account cannot be linked to this user.",
+}
+
+// answerAllHolds applies only what the preview has shown, because the confirmation carries the preview's version.
+func answerAllHolds(req *Request) (Result, error) {
+	out, err := runOpWithForm(req, api.Do.ResolveHolds, req.withDryRunUntilConfirmed(req.Form))
+	if err != nil || !out.DryRun {
+		return Result{Text: "%d held sign-ins were answered.", Args: []any{out.Count}}, err
+	}
+	return Result{File: "held-sign-ins-answer", Data: bulkAnswerPreview{
+		HoldsAnswered: out, Cause: req.Form.Get("cause"), Included: collections.Map(out.Answered, req.newHoldView),
+		LeftOpen: collections.Map(out.Skipped, func(s api.SkippedHold) skippedHold {
+			return skippedHold{req.newHoldView(s.Hold), skipReasons[s.Reason]}
+		}),
+	}}, nil
+}
+
+var allowAccount = withConfirmation(confirmPrompt{
+	Title: "Stop refusing this account?", Button: "Allow",
+	Text: "The rules decide the account’s next sign-in, which may be held again.",
+}, newButtonAction(api.Do.AllowAccount, Result{Text: "The account is no longer refused."}, "account"))
+
+// checkHolds adds the questions that wait for an owner.
+func (l *attentionList) checkHolds() error {
+	holds, err := runOp(l.req, api.Do.ListHolds, api.HoldQuery{Paging: api.Paging{PageSize: 1}})
+	listURL := l.req.URL(holdsPath)
+	if holds.Full {
+		l.add(urgent, "The limit of held sign-ins is reached. Further doubtful sign-ins are rejected, and you are not asked about them.").
+			link("Review the sign-ins", listURL)
+	}
+	if holds.Total == 0 {
+		return err
+	}
+	item := l.add(warning, "%d held sign-ins wait for your answer.", holds.Total).link("Review the sign-ins", listURL)
+	if only := l.req.newHoldView(holds.Holds[0]); holds.Total == 1 {
+		item.link("Review the sign-in", only.URL).Detail = only.Label() + " · " + l.req.Language.Text(only.Why().Title)
+	}
+	return nil
+}
