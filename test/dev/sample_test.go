@@ -148,7 +148,7 @@ func undoSampleLoss(t *testing.T, env *devInstance) {
 	signInWithSSO(t, owner, us, env.IdP.Users[0])
 	awaitText(t, owner, homeURL(us)+"/", "Ada Byron")
 	runStep(t, owner, "open the overview", chromedp.Navigate(console))
-	awaitText(t, owner, console, "Nothing needs attention.")
+	awaitText(t, owner, console, "2 held sign-ins wait for your answer.")
 	awaitText(t, owner, console, "Last 30 days")
 	runStep(t, owner, "open the losses", chromedp.Navigate(console+"/restore"))
 	clickAndWait(t, owner, "open the latest loss", `main tbody tr:first-child a[href^="restore/"]`)

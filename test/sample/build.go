@@ -111,6 +111,7 @@ func (b *builder) finishBackgroundWork() {
 	b.ledger.Add(command.Command{Actor: directory.ActorRegion, Payload: &command.TouchTokens{Uses: []command.TokenUse{
 		{Organization: b.Organization, ID: b.tokenID, At: b.lastSync, IP: providerAddress},
 	}}})
+	b.add(directory.ActorRegion, new(command.RemindHolds))
 	view := b.ledger.Flush()
 	if o, ok := view.Organization(b.Organization); ok {
 		b.add(directory.ActorRegion, &command.MarkNotified{Failures: o.SyncCounts().Failures})

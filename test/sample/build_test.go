@@ -1,6 +1,7 @@
 package sample
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
+	"domicile/oidc/match"
 	"domicile/scim/schema"
 	"domicile/test/tier"
 )
@@ -51,6 +53,7 @@ func TestBuild_tellsItsStoryAtAnyTimeOfTheWeek(t *testing.T) {
 					t.Errorf("the outbox has %d messages, and the sync counts are %+v", view.MessageCount(), counts)
 				}
 				checkRecentEvents(t, company, o, now)
+				checkQuestions(t, view, o)
 			}
 		})
 	}
@@ -72,6 +75,16 @@ func checkRecentEvents(t *testing.T, company *Company, o *state.Organization, no
 	}
 	if loss := slices.Collect(o.Losses())[0]; loss.Memberships != company.emptiedGroupSize-2 || loss.Notified {
 		t.Errorf("the last loss is %+v", loss)
+	}
+}
+
+func checkQuestions(t *testing.T, view *state.View, o *state.Organization) {
+	t.Helper()
+	if holds := slices.Collect(o.Holds()); len(holds) != 1 || holds[0].Cause != directory.HoldNewAccount || !match.IsOpen(view, o, holds[0]) {
+		t.Errorf("the held sign-ins are %+v", holds)
+	}
+	if users := maps.Collect(o.UnconfirmedUsers()); len(users) != 1 {
+		t.Errorf("%d users wait for an answer", len(users))
 	}
 }
 

@@ -46,6 +46,7 @@ func (b *builder) planHistory() (hires []*employee) {
 	hires = b.planHires()
 	b.planRoutineChanges()
 	b.planSignIns()
+	b.planQuestions()
 	for _, email := range b.Strangers {
 		b.plan(b.Now.Add(-47*time.Minute), func() { b.refuseStranger(email, b.newHabits()) })
 	}
@@ -53,7 +54,7 @@ func (b *builder) planHistory() (hires []*employee) {
 }
 
 // planLoss lets the identity provider remove most members of a group, as a mistyped rule would. The loss stays below the
-// thresholds for an alert, so that the overview is healthy.
+// thresholds for an alert, so that the overview does not warn about it.
 func (b *builder) planLoss() {
 	group := b.Company.emptiedGroup
 	members := b.cast(b.Company.emptiedGroupSize, &b.Company.departments[0])

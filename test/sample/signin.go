@@ -94,10 +94,12 @@ func (b *builder) signIn(e *employee, agent, address string) {
 		ID: directory.SessionID(seal.NewID()), Hash: randomHash(), User: e.id, Lifetime: int64(directory.DefaultSessionLifetime),
 		Connection: b.Connection, ConnectionVersion: b.connectionVersion, Issuer: b.Issuer, Subject: b.Subject(e.email), AuthTime: now,
 		Algorithm: b.Algorithm, Transaction: randomHash(), TransactionExpiry: now + directory.Time(time.Minute.Microseconds()),
+		Rule:           directory.RuleKnownAccount,
 		SessionDetails: command.SessionDetails{Methods: []string{"pwd", "mfa"}, Agent: agent, Address: address},
 	}
 	if !e.isLinked {
 		e.isLinked = true
+		open.Rule = directory.RuleNames
 		open.Link = command.LinkUpdate{
 			Evidence: directory.EvidenceUserName,
 			Account:  directory.Account{Recorded: true, Source: directory.SourceSub, Email: e.email, Name: e.name},
@@ -107,11 +109,11 @@ func (b *builder) signIn(e *employee, agent, address string) {
 }
 
 func (b *builder) refuseStranger(email string, h habits) {
-	b.refuse(directory.SignIn{Reason: "not_provisioned", Email: email, Agent: h.computer, Address: h.homeAddress})
+	b.refuse(directory.SignIn{Reason: "not_provisioned", Rule: directory.RuleNewcomer, Email: email, Agent: h.computer, Address: h.homeAddress})
 }
 
 func (b *builder) refuseLeaver(e *employee) {
-	b.refuse(directory.SignIn{Reason: "inactive", User: e.id, Agent: e.computer, Address: e.homeAddress})
+	b.refuse(directory.SignIn{Reason: "inactive", Rule: directory.RuleLeaver, User: e.id, Agent: e.computer, Address: e.homeAddress})
 }
 
 func (b *builder) refuse(row directory.SignIn) {

@@ -171,6 +171,9 @@ func pagePaths(root string, all []console.Page) []string {
 
 // screenshotName returns the base name of the screenshot for a page path.
 func screenshotName(path string) string {
+	if strings.HasSuffix(path, "/held-sign-ins/:id") {
+		return "held-sign-in" // The manual links to this name.
+	}
 	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-", "#", "-").Replace(path), "/")
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
