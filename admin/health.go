@@ -151,8 +151,9 @@ func findUnresolvedSyncFailures(o *state.Organization, since directory.Time) (fa
 		subject := subjectOf(row)
 		switch user, exists := o.User(row.ID); {
 		case row.IsFailedDeactivation():
-			// Another change to the user does not resolve this failure, and a later failure must not hide it.
-			if subject.resource = directory.NotDeactivated; !exists || !user.IsActiveAtSource() || lastSuccess[subject] > row.At {
+			// Another change to the user does not resolve this failure, and a later failure must not hide it. A block hides
+			// it only while it lasts, because the report says that the user still has access.
+			if subject.resource = directory.NotDeactivated; !exists || !user.Active || lastSuccess[subject] > row.At {
 				continue
 			}
 		case max(lastSuccess[subject], findLastChange(o, row)) > row.At:

@@ -177,6 +177,16 @@ func TestOverview_failedDeactivationStaysResolvedAfterReactivation(t *testing.T)
 	regiontest.WantTexts(t, overview(f), "!bob still has access")
 }
 
+func TestOverview_failedDeactivationReturnsWhenABlockIsLifted(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	bob := f.ProvisionUser("bob")
+	logSyncFailure(f, bob, "bob", directory.NotDeactivated+"no")
+	f.Propose(&command.BlockUser{ID: directory.ResourceID(bob), Blocked: true})
+	regiontest.WantTexts(t, overview(f), "!bob still has access")
+	f.Propose(&command.BlockUser{ID: directory.ResourceID(bob)})
+	regiontest.WantTexts(t, overview(f), "bob still has access")
+}
+
 func TestOverview_reportsOnlyBrokenConnectionsAsFailing(t *testing.T) {
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	logRefusals(f, "not_provisioned", 20)
