@@ -17,7 +17,7 @@ var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
 	do.ListSignIns.Spec, do.SaveSignIns.Spec,
 	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec,
-	do.Region.ListEvents.Spec,
+	do.Region.ListEvents.Spec, do.ListHolds.Spec, do.ListRefusedAccounts.Spec,
 }
 
 // checkErasure records which users were erased. Each name and each person's data contain a marker. Once all users with
@@ -43,6 +43,9 @@ func (t *transition) checkErasure() {
 	}
 	if t.signIn != nil && t.signIn.user != "" { // The link keeps what the identity provider last sent.
 		values[t.signIn.user] += t.signIn.person.email() + t.signIn.person.marker.String()
+	}
+	for id, account := range t.links() {
+		values[id] += strings.Join(account.values(), " ") + account.displayName
 	}
 	if t.isUnattributedRequest() {
 		values[noUser] = t.about.marker.String()
@@ -73,7 +76,9 @@ func (t *transition) checkErasure() {
 		for id := range t.markerHolders[m.String()] {
 			held, remaining = true, remaining || !t.erased[id]
 		}
-		if held && !remaining {
+		if held && !remaining && t.isKeptByHold(m.String()) {
+			t.markerHolders[m.String()][noUser] = true
+		} else if held && !remaining {
 			erased = append(erased, m.String())
 			m.generation++
 		}
@@ -105,13 +110,15 @@ func (t *transition) mayHaveForgotten(user, marker string) bool {
 	if t.deletedWithoutCopy {
 		return true
 	}
-	if t.signIn == nil || t.signIn.user == "" || t.organization != t.target {
-		return false
+	linked := slices.Collect(maps.Values(t.linked))
+	if t.signIn != nil && t.signIn.user != "" {
+		linked = append(linked, &knownAccount{assertion: t.signIn.sent})
+	}
+	isRelinked := func(a *knownAccount) bool {
+		return slices.ContainsFunc(linked, func(next *knownAccount) bool { return a.issuer == next.issuer && a.subject() == next.subject() })
 	}
 	names := strings.Join(slices.Collect(maps.Keys(t.everNamed[user])), " ")
-	return !strings.Contains(names, marker) && slices.ContainsFunc(t.accounts[user], func(a *knownAccount) bool {
-		return a.issuer == t.signIn.sent.issuer && a.subject() == t.signIn.sent.subject()
-	})
+	return t.organization == t.target && !strings.Contains(names, marker) && slices.ContainsFunc(t.accounts[user], isRelinked)
 }
 
 func (t *transition) checkExportsOmit(markers []string) {

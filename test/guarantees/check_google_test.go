@@ -55,7 +55,7 @@ func (t *transition) findUsersOf(o *observation, id string) []object {
 func (o *observation) findProvisionedUser(id string) object {
 	users := o.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", id))
 	if len(users) > 1 {
-		users = slices.DeleteFunc(users, fieldIs("active", false))
+		users = slices.DeleteFunc(users, isRemoved)
 	}
 	if len(users) == 1 {
 		return users[0]
@@ -133,8 +133,8 @@ func (t *transition) recordRemovals() {
 	ws := t.workspace
 	for _, old := range t.before.allUsers() {
 		user, ids := t.after.findUser(old.id()), t.googleIDsOf(t.before, old)
-		isDetached := !isActive(user) && old["source"] == "scim" && user["source"] != "scim" // An owner now decides about the leaver.
-		if !(isActive(old) && !isActive(user) || old["deleted"] == nil && user["deleted"] != nil || user == nil || isDetached) {
+		isDetached := !isActiveAtSource(user) && old["source"] == "scim" && user["source"] != "scim" // An owner now decides about the leaver.
+		if !(isActiveAtSource(old) && !isActiveAtSource(user) || old["deleted"] == nil && user["deleted"] != nil || user == nil || isDetached) {
 			continue
 		}
 		for _, name := range slices.Concat(ids, t.namesToKeepOut(old)) {
@@ -144,12 +144,12 @@ func (t *transition) recordRemovals() {
 		case t.action.operation == "time" && !ws.wasConnected, isLost:
 			delete(ws.removed, old.id()) // The region has no record of the user.
 		case t.action.operation == "time", t.deletedWithoutCopy:
-		case !isActive(old) && t.action.operation == do.InviteUser.ID: // An owner has invited the person again. An earlier removal stands.
+		case !isActiveAtSource(old) && t.action.operation == do.InviteUser.ID: // An owner has invited the person again. An earlier removal stands.
 		case len(ids) == 1:
 			ws.removed[old.id()] = ids
 		}
 	}
-	for _, user := range t.after.filterResources("user", fieldIs("active", false), fieldIs("invitation", nil)) {
+	for _, user := range t.after.filterResources("user", isRemoved, fieldIs("invitation", nil)) {
 		if !ws.managed[user.getString("external_id")] { // A leaver can get a new address while inactive.
 			ws.mayStayOut[user.getString("user_name")], ws.mayStayOut[primaryEmail(user)] = true, true
 		}
@@ -165,8 +165,8 @@ func (t *transition) recordRemovals() {
 		})
 	}
 	maps.DeleteFunc(ws.removed, func(id string, ids []string) bool {
-		return isActive(t.after.findUser(id)) || slices.ContainsFunc(t.findUsersOf(t.after, ids[0]), func(user object) bool {
-			return isActive(user) && !isActive(t.before.findUser(user.id())) // A caller has admitted the person as another user.
+		return isActiveAtSource(t.after.findUser(id)) || slices.ContainsFunc(t.findUsersOf(t.after, ids[0]), func(user object) bool {
+			return isActiveAtSource(user) && !isActiveAtSource(t.before.findUser(user.id())) // A caller has admitted the person as another user.
 		})
 	})
 }
@@ -254,9 +254,9 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 		default:
 			id := user.getString("external_id")
 			t.checkAccountOfUser(old, user, ids)
-			if ws.managed[id] = true; isActive(old) && !isActive(user) {
+			if ws.managed[id] = true; isActiveAtSource(old) && !isActiveAtSource(user) {
 				t.checkRemovalByRun(old, id, false)
-			} else if !isActive(old) && isActive(user) {
+			} else if !isActiveAtSource(old) && isActiveAtSource(user) {
 				t.checkAdmissionByRun(user, true)
 			} else if old["source"] == "scim" {
 				t.checkKeptAccess(old, user)
@@ -287,7 +287,7 @@ func (t *transition) endsInvitationTo(address string) bool {
 		return t.before.findResource("user", user.id()) == nil
 	}) || slices.ContainsFunc(t.before.filterResources("user", fieldIs("invitation", nil)), func(old object) bool {
 		user := t.after.findResource("user", old.id())
-		return t.namesOf(old).has(address) && (user == nil || isActive(old) && !isActive(user))
+		return namesOf(old).has(address) && (user == nil || isActiveAtSource(old) && !isActiveAtSource(user))
 	})
 }
 
@@ -305,11 +305,11 @@ func (t *transition) checkAccountOfUser(old, user object, ids []string) {
 		if old["source"] != "scim" {
 			t.succeeded["takeover by a Google run"]++
 		}
-	case t.importedUsers[old.id()] && account.person != nil && t.namesOf(old).isPrimary(primaryEmail(user)) &&
+	case t.importedUsers[old.id()] && account.person != nil && namesOf(old).isPrimary(primaryEmail(user)) &&
 		!slices.ContainsFunc(ids, func(other string) bool { return ws.managed[other] }):
 		// As with SCIM, an imported user is matched to the first provisioned account that has the same address.
 		if !t.belongsTo(account.person)(old) {
-			t.allow(reusedName)
+			t.excuse(reusedName)
 		}
 		t.checkAdmissionByRun(user, false)
 		t.addHolder(user.id(), account.person)
@@ -431,10 +431,10 @@ func (t *transition) checkSuspensions() {
 		} else if !t.workspace.managed[id] {
 			continue
 		}
-		if isActive(t.after.findUser(user.id())) {
+		if isActiveAtSource(t.after.findUser(user.id())) {
 			t.fail(leavers, "a user who is suspended at Google is active after a run", "%s", mustEncodeJSON(user))
 		}
-		if isActive(user) && slices.Contains(t.run.fault.failing, "users.list") {
+		if isActiveAtSource(user) && slices.Contains(t.run.fault.failing, "users.list") {
 			t.succeeded["suspension despite a failed page"]++
 		}
 	}
@@ -463,7 +463,7 @@ func (t *transition) checkEqualsGoogle() {
 		account, isSelected := truth.accounts[id], truth.isSelected(t.run.settings, id)
 		user := t.after.findProvisionedUser(id)
 		isWanted := account.status == accountActive && isSelected
-		isEqual := isActive(user) && user["user_name"] == account.email && primaryEmail(user) == account.email &&
+		isEqual := isActiveAtSource(user) && user["user_name"] == account.email && primaryEmail(user) == account.email &&
 			user["display_name"] == account.name
 		switch {
 		case isWanted && isEqual && len(t.googleIDsOf(t.after, user)) == 1 && len(t.findUsersOf(t.after, id)) == 1:
@@ -471,7 +471,7 @@ func (t *transition) checkEqualsGoogle() {
 		case isWanted && !isEqual && !t.isReported(id, account):
 			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s %s", id, account.email,
 				mustEncodeJSON(user), mustEncodeJSON(t.after.sync))
-		case !isWanted && isActive(user) && ws.managed[id] && (account.status != accountActive || ws.selected[id]):
+		case !isWanted && isActiveAtSource(user) && ws.managed[id] && (account.status != accountActive || ws.selected[id]):
 			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
 		}
 	}
@@ -505,7 +505,7 @@ func (t *transition) checkGroupEqualsGoogle(id string) {
 	}
 	for account := range t.workspace.managed {
 		user := t.after.findProvisionedUser(account)
-		if isActive(user) && slices.Contains(t.after.members[groups[0].id()], user.id()) != truth.hasMember(id, account) {
+		if isActiveAtSource(user) && slices.Contains(t.after.members[groups[0].id()], user.id()) != truth.hasMember(id, account) {
 			t.fail(googleSync, "a group's members differ from Google's", "%s in %s", user.id(), id)
 		}
 	}

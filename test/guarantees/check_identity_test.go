@@ -1,203 +1,257 @@
 package guarantees
 
 import (
-	"cmp"
 	"slices"
 
 	"domicile/fsm/directory"
 )
 
-// checkSignIn checks that a sign-in ended as the user of the person who signed in, and that it was refused only for a reason.
+// checkSignIn checks that a sign-in ended as the user of the person who signed in, or was held or refused for a reason.
 func (t *transition) checkSignIn() {
 	attempt := t.signIn
 	if attempt == nil || t.organization != t.target {
 		return
 	}
-	if attempt.overtaken {
+	switch user := t.before.findUser(attempt.user); {
+	case attempt.overtaken:
 		if t.succeeded["sign-in at a replaced provider"]++; attempt.user != "" {
 			t.fail(retiredProviders, "a sign-in was completed at a replaced provider", "%v", attempt.sent)
 		}
-		return
-	}
-	if attempt.sent == nil || attempt.clientRejected {
-		if attempt.sent == nil && len(t.before.connectionsFor(attempt.person.mailbox.domain)) > 0 {
+	case attempt.sent == nil:
+		if len(t.before.connectionsFor(attempt.person.mailbox.domain)) > 0 {
 			t.fail(noLockOut, "an address does not lead to its connection", "%s", attempt.person.email())
 		}
-		t.allow(stopped)
-		return
-	}
-	all := t.collectEvidence(attempt.sent)
-	own := slices.DeleteFunc(slices.Clone(all), func(e evidence) bool { return !t.belongsTo(attempt.person)(e.user) })
-	switch i := slices.IndexFunc(all, func(e evidence) bool { return e.user.id() == attempt.user }); {
+	case attempt.clientRejected:
+	case attempt.isHeld():
+		t.checkHeldSignIn()
 	case attempt.user == "":
-		t.checkRefusal(own, all)
-	case i < 0:
-		t.checkNewUser(own)
+		t.checkRefusal()
+	case t.isRefusedAccount(attempt.sent):
+		t.fail(revocations, "a refused account has signed in", "%v", attempt.sent)
+	case user == nil:
+		t.checkNewUser()
 	default:
-		t.checkExistingUser(all[i], all)
+		t.checkExistingUser(user)
 	}
 }
 
-func (t *transition) describe(e evidence) string {
-	names := t.namesOf(e.user)
-	return mustEncodeJSON(object{
-		"user": names.userName, "address": names.address, "aliases": names.aliases, "source": e.user["source"],
-		"external_id": e.user["external_id"], "of": t.holders[e.user.id()][0].String(), "active": isActive(e.user),
-		"certain": e.certain, "possible": e.possible, "linked": e.linked, "obstacle": e.obstacle,
-	})
+// describe returns what the model knows about users, for the message of a violation.
+func (o *organization) describe(users ...object) (text string) {
+	for _, user := range users {
+		var accounts, people []string
+		for _, a := range o.accounts[user.id()] {
+			accounts = append(accounts, []string{"linked", "retired", "unlinked", "unknown"}[a.state]+" "+a.String())
+		}
+		for _, p := range o.holders[user.id()] {
+			people = append(people, p.String())
+		}
+		text += "\n" + mustEncodeJSON(object{
+			"user": user["user_name"], "emails": user["emails"], "source": user["source"], "external_id": user["external_id"],
+			"active": isActive(user), "deleted": user["deleted"] != nil, "of": people, "accounts": accounts,
+		})
+	}
+	return text
 }
 
-func (t *transition) checkExistingUser(e evidence, all []evidence) {
-	holders := t.holders[e.user.id()]
+// describeSignIn describes the users who concern the sign-in.
+func (t *transition) describeSignIn() string {
+	return mustEncodeJSON(t.signIn.refusal) + t.describe(t.before.filterUsers(func(user object) bool {
+		return t.isPointedToBy(t.signIn.sent)(user) || t.belongsTo(t.signIn.person)(user) || user.id() == t.signIn.user
+	})...)
+}
+
+func (t *transition) checkExistingUser(user object) {
+	holders, sent := t.holders[user.id()], t.signIn.sent
+	isKnown := t.isIdentifiedBy(sent)(user) || t.looksLike(user, sent) || t.before.isLinkedAt(user, sent.connection)
 	switch {
-	case e.user["source"] == "root":
-		t.fail(rightPerson, "a sign-in ended as the root user", "%v", t.signIn.sent)
-	case e.user.getBool("email_unverified") && e.possible == noEvidence:
-		t.fail(rightPerson, "an unverified address matched", "%s", t.describe(e))
-	case e.excluded && e.obstacle == anotherConnection:
-		t.fail(rightPerson, "a connection got a user whose address belongs to another", "%s", t.describe(e))
+	case user["source"] == "root":
+		t.fail(rightPerson, "a sign-in ended as the root user", "%v", sent)
+	case user.getBool("email_unverified") && !isKnown:
+		t.fail(rightPerson, "an unverified address matched", "%s", t.describeSignIn())
+	case t.before.belongsToOtherConnection(user, sent.connection) && !t.before.isLinkedAt(user, sent.connection):
+		t.fail(rightPerson, "a connection got a user whose address belongs to another", "%s", t.describeSignIn())
 	case holders[0] == t.signIn.person:
 		t.succeeded["sign-in as the person's own user"]++
-	case slices.Contains(holders, t.signIn.person), slices.ContainsFunc(all, func(other evidence) bool {
-		// The account was taken for that of the user's person, and SCIM has replaced that user.
-		return other.linked && t.holders[other.user.id()][0] == holders[0] && e.user["external_id"] != nil &&
-			other.user["external_id"] == e.user["external_id"]
-	}):
-		t.allow(mergedUser)
-	case e.isPlausible(all, t.signIn.sent):
-		t.allow(reusedName)
+	case slices.Contains(holders, t.signIn.person): // It was excused when it first happened.
+	case t.explainWrongUser(user) == "":
+		t.fail(rightPerson, "a sign-in ended as another person", "%s", t.describeSignIn())
 	default:
-		t.fail(rightPerson, "a sign-in ended as another person, "+t.classifyMistake(e), "%s", t.describe(e))
+		t.excuse(t.explainWrongUser(user))
 	}
 }
 
-// classifyMistake names what the sign-in and the wrong user have in common, so that different faults are reported separately.
-func (t *transition) classifyMistake(e evidence) string {
-	names, sent := t.namesOf(e.user), t.signIn.sent
-	switch {
-	case slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-		return a.state == linked && a.connection == sent.connection && a.subject() == sent.subject()
-	}):
-		return "by an outdated link"
-	case names.isPrimary(sent.address):
-		return "by address"
-	case names.isPrimary(sent.userName):
-		return "by user name"
-	case names.has(sent.address):
-		return "by an alias"
+func (o *observation) isLinkedAt(user object, connection string) bool {
+	return len(o.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", connection))) > 0
+}
+
+// belongsToOtherConnection reports whether a user's address is in a domain that only other connections serve.
+func (o *observation) belongsToOtherConnection(user object, connection string) bool {
+	domain := domainOf(primaryEmail(user))
+	return !o.serves(o.findResource("connection", connection), domain) && len(o.connectionsFor(domain)) > 0
+}
+
+// isRecognizedBy returns a condition that holds for the users who have the account's permanent ID, or its address as their own.
+func (m *identityModel) isRecognizedBy(sent *assertion) func(object) bool {
+	return func(user object) bool {
+		return m.isIdentifiedBy(sent)(user) || (namesOf(user).isPrimary(sent.address) && !user.getBool("email_unverified"))
 	}
-	return "by a former name"
 }
 
 // checkNewUser checks that a person gets a new user only if nothing connects them with a user that they have or had.
-func (t *transition) checkNewUser(own []evidence) {
+func (t *transition) checkNewUser() {
 	t.succeeded["sign-in as a new user"]++
-	for _, e := range own {
+	own := t.before.filterUsers(t.belongsTo(t.signIn.person))
+	for _, user := range own {
 		switch {
-		case e.certain == noEvidence:
-		case e.user["deleted"] != nil:
-			t.fail(leavers, "a deleted user's person got a new user", "%s", t.describe(e))
-		case !isActive(e.user):
-			t.fail(leavers, "a deactivated user's person got a new user", "%s", t.describe(e))
-		case !e.excluded:
-			t.fail(rightPerson, "a known person got a second user", "%s", t.describe(e))
+		case !t.isRecognizedBy(t.signIn.sent)(user) && !t.looksLike(user, t.signIn.sent):
+		case isActive(user) && t.before.belongsToOtherConnection(user, t.signIn.sent.connection): // The limits keep them apart.
+		case !isActive(user):
+			t.fail(leavers, "a removed or blocked user's person got a new user", "%s", t.describeSignIn())
+		default:
+			t.fail(rightPerson, "a known person got a second user", "%s", t.describeSignIn())
 		}
 	}
-	if slices.ContainsFunc(own, func(e evidence) bool { return isActive(e.user) }) {
-		t.allow(unknownAccount)
-	} else if len(own) > 0 {
-		t.allow(unknownLeaver)
+	if len(own) > 0 {
+		t.excuse(newNames)
 	}
 }
 
-// checkRefusal checks that a person with an active user is refused only under an exception.
-func (t *transition) checkRefusal(own, all []evidence) {
-	if t.before.organizationRecord().getBool("suspended") {
-		own = slices.DeleteFunc(own, func(e evidence) bool { return e.user["role"] != "owner" })
-		if len(own) == 0 || slices.ContainsFunc(all, func(e evidence) bool { return e.possible > 0 && e.user["role"] != "owner" }) {
-			t.allow(stopped)
-			return
-		}
+// checkHeldSignIn checks that a sign-in is held only if there is a doubt. recordHold checks that the owners are asked.
+func (t *transition) checkHeldSignIn() {
+	t.succeeded["held sign-in"]++
+	sent := t.signIn.sent
+	users := t.before.filterUsers(t.isPointedToBy(sent))
+	if len(users) == 0 {
+		t.fail(noLockOut, "a sign-in that points to nobody was held", "%s", t.describeSignIn())
 	}
-	if len(own) == 0 {
-		t.checkRefusedNewcomer(all)
-	}
-	own = slices.DeleteFunc(own, func(e evidence) bool { return !isActive(e.user) })
-	if len(own) == 0 {
+	if len(users) != 1 {
 		return
 	}
-	reason := t.signIn.reason()
-	if reason == "not_provisioned" && t.mustAwaitGoogleRun(own) {
-		t.allow(awaitsGoogleRun)
+	user := users[0]
+	hasOtherAccount := t.importedUsers[user.id()] || slices.ContainsFunc(t.accounts[user.id()], func(a *knownAccount) bool {
+		return a.connection != sent.connection || a.provider != sent.provider || a.subject() != sent.subject() || a.idSource != sent.idSource
+	})
+	if isActive(user) && sent.address != "" && sent.address == primaryEmail(user) && !hasOtherAccount {
+		t.fail(noLockOut, "an ordinary sign-in was held", "%s", t.describeSignIn())
+	}
+}
+
+// checkRefusal checks that a sign-in is refused only for a reason that is true.
+func (t *transition) checkRefusal() {
+	if !t.isRefusalTrue() {
+		t.fail(noLockOut, "a sign-in was refused with "+t.signIn.reason(), "%s", t.describeSignIn())
+	}
+}
+
+func (t *transition) isRefusalTrue() bool {
+	sent := t.signIn.sent
+	users := t.before.filterUsers(t.isPointedToBy(sent))
+	has := func(condition func(object) bool) bool { return slices.ContainsFunc(users, condition) }
+	isForeign := func(user object) bool { return t.before.belongsToOtherConnection(user, sent.connection) }
+	// A leaver's name alone must not lock out the person whom an active user is known to be.
+	hasOwnUser := has(func(user object) bool {
+		return isActiveAtSource(user) && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
+	})
+	hasLeaver := has(func(user object) bool { return isRemoved(user) && (!hasOwnUser || t.mayBeLinkedTo(user, sent)) })
+	isJustInTime := t.before.findResource("connection", sent.connection).getBool("just_in_time")
+	switch t.signIn.reason() {
+	case "suspended":
+		return t.before.organizationRecord().getBool("suspended") && t.before.findUser(t.signIn.refusal.getString("user"))["role"] != "owner"
+	case "account_refused":
+		return t.mayBeRefusedAccount(sent)
+	case "blocked":
+		return has(func(user object) bool { return user.getBool("blocked") }) || t.isExternalIDBlocked(sent.externalID())
+	case "foreign_user":
+		return has(isForeign) || (len(users) > 0 && len(t.before.resources["connection"]) > 1 && !hasOwnUser)
+	case "inactive":
+		return hasLeaver || t.isKeptOutByGoogleSync()
+	case "not_provisioned":
+		return (!isJustInTime && (!hasOwnUser || hasLeaver)) || t.wasDeclined(sent) || has(t.isManagedForOtherAccount(sent))
+	case "link_conflict":
+		return sent.issuer == directory.GoogleIssuer && t.workspace.wasConnected && has(t.hasOtherGoogleAccount(sent))
+	case "newcomer_no_email", "newcomer_email":
+		return sent.address == "" && !hasOwnUser
+	}
+	return false
+}
+
+// mayBeLinkedTo reports whether a user has or had the account's ID, or a link by its NameID.
+func (m *identityModel) mayBeLinkedTo(user object, sent *assertion) bool {
+	return (sent.externalID() != "" && m.everNamed[user.id()][sent.externalID()]) ||
+		slices.ContainsFunc(m.accounts[user.id()], func(a *knownAccount) bool {
+			return a.issuer == sent.issuer && slices.Contains(sent.values(), a.subject())
+		})
+}
+
+// isManagedForOtherAccount returns a condition that holds for the users whom runs of the Google sync may manage for another account
+// than the one at Google that signs in; see docs/reference/google-sync.md.
+func (o *organization) isManagedForOtherAccount(sent *assertion) func(object) bool {
+	return func(user object) bool {
+		id := user.getString("external_id")
+		return sent.issuer == directory.GoogleIssuer && id != sent.subject() && o.workspace.seen[id]
+	}
+}
+
+// hasOtherGoogleAccount is like isManagedForOtherAccount, but also holds if the other account is in a link.
+func (o *organization) hasOtherGoogleAccount(sent *assertion) func(object) bool {
+	return func(user object) bool {
+		return o.isManagedForOtherAccount(sent)(user) || slices.ContainsFunc(o.accounts[user.id()], func(a *knownAccount) bool {
+			return a.issuer == sent.issuer && a.subject() != sent.subject()
+		})
+	}
+}
+
+// isKeptOutByGoogleSync reports whether the Google sync may keep the account out.
+func (t *transition) isKeptOutByGoogleSync() bool {
+	sent := t.signIn.sent
+	return sent.issuer == directory.GoogleIssuer && t.workspace.wasConnected &&
+		(t.workspace.mayStayOut[sent.subject()] || (t.after.sync != nil && t.workspace.mayStayOut[sent.address]))
+}
+
+// checkTakeover checks what a SCIM POST does to the users who exist already.
+func (t *transition) checkTakeover() {
+	user := t.after.findResource("user", t.provisionedUser())
+	if user == nil {
 		return
 	}
-	for _, e := range own {
-		if e.findReasonToRefuse(all) == "" {
-			t.fail(noLockOut, "a known person was refused with "+reason, "%s %s", t.describe(e), mustEncodeJSON(t.signIn.refusal))
-		}
+	names, old := namesOf(user), t.before.findUser(user.id())
+	hasName := func(other object) bool {
+		return namesOf(other).isPrimary(names.userName) || namesOf(other).isPrimary(names.address)
 	}
-	best := slices.MaxFunc(own, func(a, b evidence) int { return cmp.Compare(a.certain, b.certain) })
-	allowed := best.findReasonToRefuse(all)
-	t.allow(allowed)
-	// The refusal must lead to the repair. Unlinking helps one user, but a new format affects all of them.
-	if allowed == recreatedAccount && best.certain != byAlias && !t.signIn.asksToUnlink(best.user.id()) ||
-		allowed == changedFormat && best.certain == byAddress && reason != "identifier_changed" {
-		t.fail(noLockOut, "the refusal "+reason+" does not name the repair", "%s: %s", allowed, t.describe(best))
-	}
-}
-
-// mustAwaitGoogleRun reports whether a sign-in at Google points to users of the person, but only to those that runs manage for another
-// account; see docs/reference/google-sync.md.
-func (t *transition) mustAwaitGoogleRun(own []evidence) bool {
-	matching := slices.DeleteFunc(slices.Clone(own), func(e evidence) bool { return e.possible == noEvidence })
-	return t.after.sync != nil && t.signIn.sent.issuer == directory.GoogleIssuer && len(matching) > 0 &&
-		!slices.ContainsFunc(matching, func(e evidence) bool {
-			return e.linked || e.hasExternalID || !t.workspace.seen[e.user.getString("external_id")]
-		})
-}
-
-// isRefusedAsKeptOut reports whether a sign-in was refused as a leaver's, and the Google sync may keep its account out.
-func (t *transition) isRefusedAsKeptOut() bool {
-	sent := t.signIn.sent
-	return sent.issuer == directory.GoogleIssuer && t.signIn.reason() == "inactive" && t.workspace.wasConnected &&
-		(t.workspace.mayStayOut[sent.subject()] || t.after.sync != nil && t.workspace.mayStayOut[sent.address])
-}
-
-// checkRefusedNewcomer checks that a connection with just-in-time users refuses a new person only because of another user.
-func (t *transition) checkRefusedNewcomer(all []evidence) {
-	sent := t.signIn.sent
-	isInTheWay := func(e evidence) bool {
-		mayBeSameAccount := slices.ContainsFunc(t.accounts[e.user.id()], func(a *knownAccount) bool {
-			hasSameName := a.nameID != "" && a.nameID == sent.nameID
-			counts := a.state != unlinked && (a.state != linked || a.connection != sent.connection || !isActive(e.user) || hasSameName)
-			return counts && (cmp.Or(a.address, a.unverifiedAddress) == sent.address || !isActive(e.user) && hasSameName) ||
-				a.mayHaveNewNameID(e.user, sent)
-		})
-		return e.possible != noEvidence || mayBeSameAccount || slices.ContainsFunc([]string{sent.address, sent.userName}, func(name string) bool {
-			return t.namesOf(e.user).has(name) || name != "" && !isActive(e.user) && t.everNamed[e.user.id()][name]
-		})
-	}
-	if t.before.findResource("connection", sent.connection).getBool("just_in_time") && sent.address != "" &&
-		!slices.ContainsFunc(all, isInTheWay) && !t.isRefusedAsKeptOut() {
-		t.fail(noLockOut, "a new person was refused with "+t.signIn.reason(), "%v %s", sent, mustEncodeJSON(t.signIn.refusal))
-	}
-}
-
-// mayHaveNewNameID reports whether a sign-in may be the second half of a rename. The account is linked by name, and last had the
-// address that was sent, which its user did not get. Only SCIM could have shown that the account has given up that address since.
-func (a *knownAccount) mayHaveNewNameID(user object, sent *assertion) bool {
-	return a.state == linked && a.idSource == "" && a.isAhead && a.address == sent.address &&
-		(user["source"] != "scim" || primaryEmail(user) == a.userAddress)
-}
-
-// checkInvitations checks that a user from SCIM replaces only an invitation to their user name or primary address.
-func (t *transition) checkInvitations() {
-	names := t.namesOf(t.after.findResource("user", t.provisionedUser()))
 	for _, invited := range t.before.filterResources("user", fieldIsNot("invitation", nil)) {
 		if t.after.findUser(invited.id()) == nil && slices.Contains(names.aliases, primaryEmail(invited)) &&
 			!t.belongsTo(t.about)(invited) && !t.before.newExpiryPredicate(t.clock.Now())(invited.getObject("invitation")) {
 			t.fail(rightPerson, "an alias took another person's invitation", "%s", primaryEmail(invited))
 		}
+	}
+	duplicates := t.after.filterResources("user", fieldIs("source", "jit"), isActiveAtSource, hasName)
+	switch {
+	case old == nil && len(duplicates) > 0:
+		t.fail(leavers, "SCIM created a user beside a just-in-time user with the same name", "%s", t.describe(duplicates...))
+	case old == nil, t.belongsTo(t.about)(old):
+	case old["source"] == "scim" && old["external_id"] == user["external_id"]:
+		t.excuse(reusedDirectory)
+	case hasName(old):
+		t.excuse(reusedName)
+	default:
+		t.fail(rightPerson, "SCIM took over another person's user", "%s", t.describe(old, user))
+	}
+	if old["source"] == "jit" && old["deleted"] == nil && !t.importedUsers[old.id()] {
+		t.checkJustInTimeTakeover(old, user)
+	}
+}
+
+func (t *transition) checkJustInTimeTakeover(old, user object) {
+	t.succeeded["takeover by SCIM"]++
+	hadGroups := len(t.before.filterResources("group", isFromSignIn, hasMember(old.id()))) > 0
+	linksOf := func(o *observation) int { return len(o.filterResources("link", fieldIs("user", old.id()))) }
+	switch {
+	case isRemoved(old):
+		t.fail(leavers, "SCIM took over an inactive user", "%s", t.describe(old))
+	case hadGroups && !t.isTakeoverAllowed:
+		t.fail(signInGroups, "SCIM ended groups from sign-ins without an owner's consent", "%s", t.describe(old))
+	case linksOf(t.before) != linksOf(t.after), !hadGroups && hasMoreAccess(old, user):
+		t.fail(noLockOut, "a user lost a link or a role in a takeover", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
 	}
 }
 
@@ -214,9 +268,6 @@ func (t *transition) isOwnChangeAtSignIn(c factChange, user string) bool {
 		return user == t.signIn.user && t.before.findResource("user", user)["source"] == "jit" &&
 			slices.Contains(followedFields, c.field)
 	}
-	sent := t.signIn.sent
-	return t.before.findResource("link", c.id)["connection"] == sent.connection &&
-		(user == t.signIn.user || slices.ContainsFunc(t.accounts[user], func(a *knownAccount) bool {
-			return a.subject() == sent.subject() || a.nameID != "" && (a.nameID == sent.nameID || a.withdrawn)
-		}))
+	return user == t.signIn.user || (t.before.findResource("link", c.id)["connection"] == t.signIn.sent.connection &&
+		t.mayBeLinkedTo(t.before.findUser(user), t.signIn.sent))
 }

@@ -17,7 +17,7 @@ func (t *transition) checkLeavers() {
 			continue
 		}
 		l := &leaver{user: user, spared: map[string]bool{}}
-		for _, other := range t.before.filterResources("user", isActive) {
+		for _, other := range t.before.filterResources("user", isActiveAtSource) {
 			l.spared[other.id()] = true
 		}
 		t.leavers[user.id()] = l
@@ -36,7 +36,7 @@ func (t *transition) checkLeavers() {
 			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
 		}
 		for _, p := range t.holders[id] {
-			for _, other := range t.after.filterResources("user", isActive, t.belongsTo(p)) {
+			for _, other := range t.after.filterResources("user", isActiveAtSource, t.belongsTo(p)) {
 				t.checkOtherUserOfLeaver(l, other)
 			}
 		}
@@ -57,10 +57,11 @@ func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
 		t.provisionedUser() == other.id() // It may reactivate the user.
 	switch {
 	case isCreatedOnPurpose || t.wasExplicitlyRequested(other.id()):
-	case t.signIn != nil: // checkSignIn has more evidence, and has already decided.
+	case t.signIn != nil: // checkSignIn has already decided.
+	case t.newcomer != nil: // An owner has said that this is somebody else.
 	case primaryEmail(other) == primaryEmail(l.user):
 		t.fail(leavers, "a person whom the identity provider removed has access as another user", "%s", mustEncodeJSON(other))
 	default:
-		t.allow(unknownLeaver)
+		t.excuse(newNames)
 	}
 }

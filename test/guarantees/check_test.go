@@ -41,6 +41,7 @@ type model struct {
 	overrides      map[membership]string // team roles that must stay overridden
 	endedOverrides map[membership]bool   // overrides whose user has left the team
 	identityModel
+	holdModel
 	connectionModel
 	groupModel
 }
@@ -52,6 +53,7 @@ func newModel() model {
 		secrets: map[string][]string{},
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
+		holdModel:       newHoldModel(),
 		connectionModel: connectionModel{former: map[string]*formerConnection{}, backedUp: map[string]*observation{}},
 		groupModel: groupModel{
 			namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}, claimArrived: map[string]string{},
@@ -106,9 +108,11 @@ func (w *world) checkGuarantees(a *action) {
 		o.now = t.after
 		t.checkGoogleSync()
 		t.checkSignIn()
-		t.checkInvitations()
+		t.recordHold()
+		t.checkTakeover()
 		t.checkOwnerChanges()
 		t.updateIdentities()
+		t.checkRestrictions()
 		t.checkLeavers()
 		t.checkLegacyValues() // It needs the former connections that checkProviders forgets.
 		t.checkProviders()
@@ -162,12 +166,13 @@ func emailIs(email string) func(object) bool {
 }
 
 // ownerFields lists the fields of an owner that only certain callers may change.
-var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails"}
+var ownerFields = []string{"role", "active", "source", "user_name", "display_name", "emails", "blocked"}
 
 // rolePreservingOperations lists the operations that do not change the role of an owner who is deactivated or deleted.
 // The model needs this list because the API does not show the role of such an owner.
 var rolePreservingOperations = []string{
 	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
+	do.BlockUser.ID, do.UnblockUser.ID,
 }
 
 func (t *transition) checkOwnerChanges() {
@@ -176,6 +181,8 @@ func (t *transition) checkOwnerChanges() {
 		switch {
 		case c.kind == "link" && c.after == "":
 			id = t.before.findResource("link", c.id).getString("user")
+		case c.kind == "link" && c.field == "user":
+			id = t.after.findResource("link", c.id).getString("user")
 		case c.kind != "user" && c.kind != "deleted user" || !slices.Contains(ownerFields, c.field):
 			continue
 		}

@@ -7,14 +7,16 @@
 //
 // A person in the model has an identity apart from all names. People are renamed, get aliases, leave and return, and others
 // get their addresses. SCIM and owners learn of this late, or never. After each sign-in, the model checks that the user is
-// that person's, and that a known person was not refused. It allows an exception only if what the product had received could
-// not prevent the result. With -v, the test prints how often each exception applied.
+// that person's, or that the sign-in was held, or refused for a reason that is true. It does not decide who should sign in. It excuses
+// a wrong user only for one of five causes that no rule can know. With -v, the test prints how often each applied.
+//
+// Every held sign-in must be listed. An owner who knows everybody answers it at once, later or never, and the answer must decide
+// the account's next sign-in. Owners also link and move accounts, and block users.
 //
 //	people_test.go      people, and the names that pass between them
 //	provider_test.go    what identity providers send about a person
 //	identity_test.go    whom each user stands for, and what the product has received about them
-//	evidence_test.go    what connects a sign-in with a user
-//	exceptions_test.go  the exceptions
+//	causes_test.go      the five causes
 //	google_test.go      what is true at Google
 //	googlerun_test.go   runs of the sync with Google, their faults and their interruptions
 //	check_*_test.go     the guarantees

@@ -42,10 +42,10 @@ type stepKind struct {
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
-	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps)
+	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
-var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps)
+var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps, holdSteps)
 
 // generateSteps returns the sequence of steps for a seed. Each seed favors a few kinds of steps, because many bugs
 // appear only when those operations run in close succession. Every third seed also favors identityKinds.
@@ -86,18 +86,18 @@ func (v *violation) summary() string { return v.guarantee + ", " + v.operation +
 
 // runResult is the outcome of a run.
 type runResult struct {
-	violation  *violation // nil if all guarantees held
-	steps      int        // number of steps started
-	trace      []string
-	succeeded  map[string]int // number of successful requests for each operation
-	exceptions map[exception]int
+	violation *violation // nil if all guarantees held
+	steps     int        // number of steps started
+	trace     []string
+	succeeded map[string]int // number of successful requests for each operation
+	excuses   map[cause]int
 }
 
 func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
 	w := newWorld(t, level, usesGoogle(seed))
 	defer w.close()
 	defer func() {
-		r.trace, r.succeeded, r.exceptions = w.trace, w.succeeded, w.exceptions
+		r.trace, r.succeeded, r.excuses = w.trace, w.succeeded, w.excuses
 		switch p := recover().(type) {
 		case nil:
 		case *violation:
@@ -127,7 +127,7 @@ func runScript(t *testing.T, seed uint64, history func(*stepContext)) {
 }
 
 // mustRun runs an operation of a script as the operator, and requires it to succeed.
-func (sc *stepContext) mustRun(row api.Spec, body object, ids ...string) {
+func (sc *stepContext) mustRun(row api.Spec, body any, ids ...string) {
 	sc.requireSuccess(sc.withActor(operator).runOperation(row, body, ids...))
 }
 
@@ -150,12 +150,12 @@ func minimizeSteps(t *testing.T, seed uint64, steps []step, failed runResult) ru
 
 // resultTotals adds up the results of concurrent runs.
 type resultTotals struct {
-	mu         sync.Mutex
-	runs       int
-	requests   int
-	succeeded  map[string]int
-	exceptions map[exception]int
-	reported   map[string]bool // signatures of the violations that have already been reported
+	mu        sync.Mutex
+	runs      int
+	requests  int
+	succeeded map[string]int
+	excuses   map[cause]int
+	reported  map[string]bool // signatures of the violations that have already been reported
 }
 
 // add records a result and reports whether it contains a new violation.
@@ -167,8 +167,8 @@ func (totals *resultTotals) add(r runResult) bool {
 	for operation, n := range r.succeeded {
 		totals.succeeded[operation] += n
 	}
-	for e, n := range r.exceptions {
-		totals.exceptions[e] += n
+	for e, n := range r.excuses {
+		totals.excuses[e] += n
 	}
 	if *duration > 0 && totals.runs%200 == 0 {
 		fmt.Printf("%d seeds, %d requests, %d different violations\n", totals.runs, totals.requests, len(totals.reported))
@@ -187,7 +187,7 @@ func TestGuarantees(t *testing.T) {
 		first, count = *onlySeed, 1
 	}
 	mustCover := count == coveringSeeds
-	total := &resultTotals{succeeded: map[string]int{}, exceptions: map[exception]int{}, reported: map[string]bool{}}
+	total := &resultTotals{succeeded: map[string]int{}, excuses: map[cause]int{}, reported: map[string]bool{}}
 	end := time.Now().Add(*duration)
 	more := func(n uint64) bool { // Run a few extra seeds if a rare operation has not succeeded yet.
 		return n <= count || time.Now().Before(end) || mustCover && n <= 4*count && len(total.uncoveredOperations()) > 0
@@ -214,9 +214,9 @@ func TestGuarantees(t *testing.T) {
 	workers.Wait()
 	t.Logf("%d seeds from %d, %d checked requests", total.runs, first, total.requests)
 	t.Logf("%d times, unread events expired and the mirror got 410", total.succeeded["410 after idle expiry"])
-	t.Logf("%d sign-ins ended as the person's own user, and %d as a new user. Exceptions:\n%s",
+	t.Logf("%d sign-ins ended as the person's own user, and %d as a new user; %d were held. What no rule can know:\n%s",
 		total.succeeded["sign-in as the person's own user"], total.succeeded["sign-in as a new user"],
-		formatExceptions(total.exceptions))
+		total.succeeded["held sign-in"], formatExcuses(total.excuses))
 	if mustCover {
 		for _, operation := range total.uncoveredOperations() {
 			t.Errorf("%s never succeeded: add a step for it, or list it in notGenerated", operation)
@@ -270,7 +270,10 @@ var otherOperations = []string{
 	"new SAML connection", "switch to SAML", "switch to OpenID Connect", "SAML sign-in",
 	"sign-in with changed groups", "sign-in with unchanged groups", "sign-in with missing groups",
 	"sign-in that keeps groups", "sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",
-	"sign-in as the person's own user", "sign-in as a new user", "sign-in after the repair", "rehire",
+	"sign-in as the person's own user", "sign-in as a new user", "rehire",
+	"held sign-in", "answer: same person", "answer: different person", "answer: refuse", "bulk answer", "sign-in after an answer",
+	"confirmation of a user", "split of a reused record", "link ahead of time", "move of an account", "takeover by SCIM",
+	"inherited block", "SCIM request for a restricted user",
 	"sign-in at a replaced provider", "rejection of an outdated request", "restore of a deleted connection", "tested switch",
 	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
 	"kept team",

@@ -9,46 +9,44 @@ import (
 
 // identityModel records whom each user stands for, and what the product has received about them. All keys are user IDs.
 type identityModel struct {
-	// holders lists the person for whom a user was created, followed by those who got the user under an exception.
-	holders  map[string][]*person
-	accounts map[string][]*knownAccount
-	// lastAddress is the address in a user's last sign-in. A just-in-time user is expected to follow it, so the product
-	// gets no excuse from storing an outdated address.
-	lastAddress map[string]string
-	following   map[string]bool
-	everNamed   map[string]map[string]bool // all current and former names and addresses
-	// forgottenNames holds those that the region may have lost, because the organization was restored without a copy.
-	forgottenNames map[string]map[string]bool
-	// lostImportedLink marks the users whose imported link a restore has retired. It still shows that they had another account.
-	lostImportedLink map[string]bool
+	// holders lists the person for whom a user was created, followed by those who got the user for one of the five causes.
+	holders   map[string][]*person
+	accounts  map[string][]*knownAccount
+	everNamed map[string]map[string]bool // all current and former names, addresses and external IDs
 }
 
 func newIdentityModel() identityModel {
-	return identityModel{
-		holders: map[string][]*person{}, accounts: map[string][]*knownAccount{}, lastAddress: map[string]string{},
-		following: map[string]bool{}, everNamed: map[string]map[string]bool{}, forgottenNames: map[string]map[string]bool{},
-		lostImportedLink: map[string]bool{},
-	}
+	return identityModel{holders: map[string][]*person{}, accounts: map[string][]*knownAccount{}, everNamed: map[string]map[string]bool{}}
 }
 
-// A knownAccount is an account that has signed in as a user.
+// A knownAccount is an account that has signed in as a user, or that an owner has linked.
 type knownAccount struct {
-	*assertion  // of the last sign-in
-	state       accountState
-	withdrawn   bool   // SCIM or an owner has taken the NameID from the user
-	isAhead     bool   // the user did not get the address of the sign-in
-	userAddress string // the user's primary address after the sign-in
+	*assertion
+	person    *person
+	state     accountState
+	withdrawn bool // SCIM or an owner has since taken one of its names from the user
 }
 
 type accountState int
 
 const (
-	linked  accountState = iota
-	retired              // its connection was changed or deleted
-	left                 // its user was deleted
-	unlinked
-	unknown // the organization was restored without a copy, and may or may not have a retired link
+	linked   accountState = iota
+	retired               // its user was deleted, or its connection was changed or deleted
+	unlinked              // a caller or another sign-in has said that it is not the user's
+	unknown               // the product may or may not know it, for example after a restore without a copy
 )
+
+func (a *knownAccount) isRemembered() bool { return a.state == linked || a.state == retired }
+
+func (a *knownAccount) hasSameID(sent *assertion) bool {
+	return a.issuer == sent.issuer && a.idSource != "" && sent.ids[a.idSource] == a.subject()
+}
+
+// hasSameNames reports whether an account has the NameID of this one's link, and no other address.
+func (a *knownAccount) hasSameNames(sent *assertion) bool {
+	isLinked := (a.state == linked || a.state == unknown) && a.connection == sent.connection && !a.withdrawn
+	return isLinked && sent.nameID != "" && a.subject() == sent.nameID && (a.address == sent.address || a.address == "" || sent.address == "")
+}
 
 // subject returns the value by which the account is recognized.
 func (a *assertion) subject() string {
@@ -56,6 +54,17 @@ func (a *assertion) subject() string {
 		return a.ids[a.idSource]
 	}
 	return a.nameID
+}
+
+// values returns all of the account's names and IDs.
+func (a *assertion) values() []string {
+	values := append(slices.Collect(maps.Values(a.ids)), a.nameID, a.userName, a.address, a.unverifiedAddress)
+	return slices.DeleteFunc(values, func(value string) bool { return value == "" })
+}
+
+func (a *assertion) isSameAs(other *assertion) bool {
+	return other != nil && a.connection == other.connection && a.provider == other.provider && a.since == other.since &&
+		a.nameID == other.nameID && a.address == other.address && a.userName == other.userName && maps.Equal(a.ids, other.ids)
 }
 
 // userNames are the names and addresses that a user has.
@@ -72,16 +81,10 @@ func (n userNames) has(name string) bool {
 	return n.isPrimary(name) || slices.Contains(n.aliases, name)
 }
 
-func (m *identityModel) namesOf(user object) userNames {
+func namesOf(user object) userNames {
 	names := userNames{userName: user.getString("user_name"), address: primaryEmail(user)}
 	if emails := user.getStrings("emails"); len(emails) > 1 {
 		names.aliases = emails[1:]
-	}
-	if m.following[user.id()] {
-		if names.userName == names.address {
-			names.userName = m.lastAddress[user.id()]
-		}
-		names.address = m.lastAddress[user.id()]
 	}
 	return names
 }
@@ -93,57 +96,41 @@ func domainOf(address string) string {
 
 // updateIdentities records what an action has sent to the product about its users.
 func (t *transition) updateIdentities() {
-	if t.signIn != nil && t.signIn.user != "" && t.organization == t.target {
-		t.recordSignIn()
-	}
-	if t.deletedWithoutCopy {
-		t.forgetLostUsers()
-	}
 	for _, user := range t.after.allUsers() {
-		id := user.id()
+		id, old, names := user.id(), namesOf(t.before.findUser(user.id())), namesOf(user)
 		if t.about != nil && t.holders[id] == nil {
 			t.holders[id] = []*person{t.about}
 		}
-		if t.action.operation == do.RecoverOrganization.ID && t.before.hasImportedLink(id) && !t.after.hasImportedLink(id) {
-			t.lostImportedLink[id] = true
-		}
-		old := t.before.findUser(id)
-		oldNames := t.namesOf(old)
-		if primaryEmail(old) != primaryEmail(user) || t.deletedWithoutCopy {
-			t.following[id] = false
-		}
-		names := t.namesOf(user)
 		if t.everNamed[id] == nil {
 			t.everNamed[id] = map[string]bool{}
 		}
-		if t.deletedWithoutCopy {
-			t.forgottenNames[id] = maps.Clone(t.everNamed[id])
-		}
-		for _, name := range append(names.aliases, names.userName, names.address) {
-			delete(t.forgottenNames[id], name)
+		for _, name := range append(names.aliases, names.userName, names.address, user.getString("external_id")) {
 			t.everNamed[id][name] = true
 		}
+		isLost := func(name string) bool { return old.has(name) && !names.has(name) }
 		for _, account := range t.accounts[id] {
-			account.withdrawn = account.withdrawn || oldNames.isPrimary(account.nameID) && !names.isPrimary(account.nameID) ||
-				oldNames.has(account.nameID) && !names.has(account.nameID)
+			account.withdrawn = account.withdrawn || isLost(account.nameID) || isLost(account.address)
 			account.state = t.nextState(account, user)
 		}
 	}
-	if id := t.provisionedUser(); id != "" {
-		t.addHolder(id, t.about) // SCIM takes over an imported user who has the same name.
+	if t.deletedWithoutCopy { // The region knows only the links in the backup.
+		for _, accounts := range t.accounts {
+			for _, account := range accounts {
+				account.state, account.withdrawn = unknown, false
+			}
+		}
 	}
-}
-
-// forgetLostUsers forgets what was sent about the users who are not in the backup. An import can create them again with their IDs.
-func (t *transition) forgetLostUsers() {
-	for id, names := range t.everNamed {
-		if t.after.findUser(id) != nil {
-			continue
-		}
-		t.forgottenNames[id], t.following[id] = maps.Clone(names), false
-		for _, account := range t.accounts[id] {
-			account.state = unknown
-		}
+	if t.organization != t.target {
+		return
+	}
+	if t.signIn != nil && t.signIn.user != "" {
+		t.recordAccount(t.signIn.user, &knownAccount{assertion: t.signIn.sent, person: t.signIn.person})
+	}
+	if id := t.provisionedUser(); id != "" {
+		t.addHolder(id, t.about) // checkTakeover has checked that the user has one of the person's names.
+	}
+	for id, account := range t.links() {
+		t.recordLinkByOwner(id, account)
 	}
 }
 
@@ -157,6 +144,14 @@ func (t *transition) provisionedUser() string {
 	return cmp.Or(append(t.after.filterResources("user", fieldIs("scim_id", id)), nil)[0].id(), id)
 }
 
+// links returns the accounts that the caller has linked, by user ID. The action has "" for the user that it creates.
+func (t *transition) links() map[string]*knownAccount {
+	if account := t.linked[""]; account != nil {
+		return map[string]*knownAccount{t.response.decodeJSON().getString("user"): account}
+	}
+	return t.linked
+}
+
 func (m *identityModel) addHolder(user string, p *person) {
 	if !slices.Contains(m.holders[user], p) {
 		m.holders[user] = append(m.holders[user], p)
@@ -164,25 +159,15 @@ func (m *identityModel) addHolder(user string, p *person) {
 }
 
 func (t *transition) nextState(account *knownAccount, user object) accountState {
-	connection := t.after.findResource("connection", account.connection)
+	old, connection := t.before.findResource("connection", account.connection), t.after.findResource("connection", account.connection)
+	isConnectionChanged := providerOf(connection) != account.provider || idAttributeOf(connection) != idAttributeOf(old)
 	switch {
-	case t.deletedWithoutCopy: // The region knows only the links in the backup.
-		if len(t.after.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", account.connection),
-			func(link object) bool { return strings.HasSuffix(link.getString("subject"), account.subject()) })) > 0 {
-			return linked
-		}
-		return unknown
 	case t.unlinks(account, user):
 		return unlinked
-	case account.state != linked:
-		return account.state
-	case user["deleted"] != nil:
-		return left
-	case providerOf(connection) != account.provider ||
-		idAttributeOf(connection) != idAttributeOf(t.before.findResource("connection", account.connection)):
+	case account.state == linked && (user["deleted"] != nil || isConnectionChanged):
 		return retired
 	}
-	return linked
+	return account.state
 }
 
 // unlinks reports whether the caller has unlinked an account.
@@ -197,38 +182,39 @@ func (t *transition) unlinks(account *knownAccount, user object) bool {
 	if account.state == linked {
 		return account.connection == connection.id()
 	}
-	return account.issuer == connection.getString("issuer")+connection.getObject("saml").getString("entity_id")
+	return account.issuer == issuerOf(connection)
 }
 
-// recordSignIn records that an account has signed in as a user.
-func (t *transition) recordSignIn() {
-	id, sent := t.signIn.user, t.signIn.sent
+// recordAccount records an account's new link. It replaces the user's previous one, and says whose account this is from now on.
+func (t *transition) recordAccount(id string, next *knownAccount) {
 	for user, accounts := range t.accounts {
 		for _, account := range accounts {
-			isSame := account.issuer == sent.issuer && account.subject() == sent.subject()
-			// The new link replaces the user's previous one, and says whose account this is from now on.
-			if account.state == linked && account.connection == sent.connection && (user == id || isSame) ||
-				account.state != linked && isSame && account.idSource == sent.idSource {
+			isSame := account.issuer == next.issuer && slices.Contains([]string{next.subject(), next.nameID}, account.subject())
+			isReplaced := account.state == linked && account.connection == next.connection && (user == id || isSame)
+			if isReplaced || (account.state != linked && isSame) {
 				account.state = unlinked
 			}
 		}
 	}
-	isFormerName := t.everNamed[id][sent.nameID] && sent.nameID != "" && !t.namesOf(t.after.findUser(id)).has(sent.nameID)
-	address := primaryEmail(t.after.findUser(id))
-	t.accounts[id] = append(t.accounts[id], &knownAccount{
-		assertion: sent, withdrawn: isFormerName, isAhead: sent.address != "" && sent.address != address, userAddress: address,
-	})
-	t.addHolder(id, t.signIn.person)
-	if sent.address == "" {
-		return
+	t.accounts[id] = append(t.accounts[id], next)
+	t.addHolder(id, next.person)
+}
+
+// recordLinkByOwner also forgets the accounts that the user had before at the same identity provider.
+func (t *transition) recordLinkByOwner(id string, next *knownAccount) {
+	for _, account := range t.accounts[id] {
+		if account.state != linked && account.issuer == next.issuer {
+			account.state = unlinked
+		}
 	}
-	user := t.before.findResource("user", id)
-	isFree := !slices.ContainsFunc(t.before.allUsers(), func(other object) bool {
-		return other.id() != id && (t.namesOf(other).has(sent.address) ||
-			!isActive(other) && t.everNamed[other.id()][sent.address])
-	})
-	t.following[id] = user["source"] == "jit" && t.namesOf(user).address == t.lastAddress[id] && isFree
-	t.lastAddress[id] = sent.address
+	t.recordAccount(id, next)
 }
 
 func isActive(user object) bool { return user.getBool("active") && user["deleted"] == nil }
+
+// isActiveAtSource reports whether a user would be active if they were neither blocked nor unconfirmed.
+func isActiveAtSource(user object) bool {
+	return (user.getBool("active") || user.getBool("active_at_source")) && user["deleted"] == nil
+}
+
+func isRemoved(user object) bool { return !isActiveAtSource(user) }

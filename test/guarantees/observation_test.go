@@ -52,6 +52,7 @@ var observedKinds = []struct {
 	{"setup link", do.ListSetupLinks.Spec, "setup_links"},
 	{"session", do.ListSessions.Spec, "sessions"},
 	{"link", do.ListLinks.Spec, "links"},
+	{"refused account", do.ListRefusedAccounts.Spec, "refused_accounts"},
 }
 
 // volatileFields can change even if the resource itself does not.
@@ -194,6 +195,11 @@ func (o *observation) newExpiryPredicate(now time.Time) func(object) bool {
 // allUsers returns all users, including deleted ones.
 func (o *observation) allUsers() []object {
 	return slices.Concat(o.resources["user"], o.resources["deleted user"])
+}
+
+// filterUsers returns the existing and deleted users who meet a condition.
+func (o *observation) filterUsers(condition func(object) bool) []object {
+	return append(o.filterResources("user", condition), o.filterResources("deleted user", condition)...)
 }
 
 // findUser returns the existing or deleted user with the given ID, or nil.

@@ -122,6 +122,10 @@ func (sc *stepContext) pickPerson() *person {
 // personOf returns the person whom a user stands for. If there is none, for example because the user belongs to another
 // organization, it returns a random person.
 func (sc *stepContext) personOf(user object) *person {
+	if p := sc.successors[user.id()]; p != nil {
+		sc.recent = p
+		return p
+	}
 	if people := sc.holders[user.id()]; len(people) > 0 {
 		sc.recent = people[len(people)-1]
 		return sc.recent

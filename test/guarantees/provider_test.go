@@ -139,7 +139,6 @@ type assertion struct {
 	// ids holds the permanent IDs by claim or attribute, and idSource names the best of them.
 	ids               map[string]string
 	idSource          string
-	pairwise          bool   // the ID is valid only for this client
 	nameID            string // a NameID that can be given to someone else
 	userName          string
 	address           string // empty unless it is verified
@@ -163,6 +162,34 @@ func (a *assertion) externalID() string {
 // providerOf returns the settings that select a connection's identity provider and its application there.
 func providerOf(connection object) string {
 	return connection.getString("issuer") + connection.getString("client_id") + connection.getObject("saml").getString("entity_id")
+}
+
+func issuerOf(connection object) string {
+	return connection.getString("issuer") + connection.getObject("saml").getString("entity_id")
+}
+
+// lookUpAccount returns what an owner can find out about a person's account before it signs in: its ID, or else its NameID.
+func (sc *stepContext) lookUpAccount(connection object, p *person) *assertion {
+	a := &assertion{connection: connection.id(), provider: providerOf(connection), issuer: issuerOf(connection)}
+	if c := sc.clients[connection.getString("client_id")]; c != nil {
+		a.idSource, a.ids = "sub", map[string]string{"sub": c.subjectOf(p)}
+		return a
+	}
+	i := slices.Index(sc.samlProviders[:], sc.samlProviderOf(connection))
+	if a.idSource = idAttributeOf(connection); a.idSource != "" {
+		a.ids = map[string]string{a.idSource: strings.Repeat("other-", i) + p.accountID()}
+	} else {
+		a.nameID = sc.samlFormats[i].nameID(p)
+	}
+	return a
+}
+
+func (c *client) subjectOf(p *person) string {
+	subject := strings.Repeat("other-", c.provider) + p.accountID()
+	if c.pairwise {
+		return c.ID + "-" + subject
+	}
+	return subject
 }
 
 // idAttributeOf returns the SAML attribute that a connection names as the permanent ID.
@@ -191,10 +218,7 @@ func (sc *stepContext) prepareIDToken(a *assertion, to *url.URL, p *person) (rem
 	if c.isAtGoogle {
 		return sc.prepareGoogleSignIn(a, to, p)
 	}
-	provider, subject := sc.oidcProviders[c.provider], strings.Repeat("other-", c.provider)+p.accountID()
-	if a.pairwise = c.pairwise; c.pairwise {
-		subject = c.ID + "-" + subject
-	}
+	provider, subject := sc.oidcProviders[c.provider], c.subjectOf(p)
 	a.issuer, a.ids, a.idSource, a.userName = provider.Issuer(), map[string]string{"sub": subject}, "sub", c.userName(p)
 	a.displayName = "Name " + p.marker.String()
 	claims := map[string]any{}

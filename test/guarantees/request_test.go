@@ -78,10 +78,23 @@ type action struct {
 	about    *person // the person for whom any new user is created
 	unlinked account // whose links are deleted; one of the fields is empty for all connections or for all active users
 	signIn   *signInAttempt
+	// successor is the person whose values SCIM writes to the chosen user, who was somebody else's.
+	successor *person
+	ownersWord
 
 	run          *googleRun
 	removedByRun []string // IDs of the users whom the run deactivated or deleted
 	readmitted   string   // Google's ID of the account that the caller readmits
+}
+
+// ownersWord is what an action says about who somebody is.
+type ownersWord struct {
+	linked           map[string]*knownAccount // by user ID, or "" for a new user
+	newcomer         *person                  // the person for whom the answer creates a user
+	confirms         []string                 // IDs of unconfirmed users
+	blocks, unblocks string                   // user IDs
+	refuses          *assertion
+	allows           string // the ID of a refused account
 }
 
 // A stepContext holds the state of a step while it runs.
@@ -197,7 +210,7 @@ func (sc *stepContext) sendAndCheck(operation, description string, body any, sen
 	if a.response.isSuccess() {
 		sc.succeeded[operation]++
 	} else {
-		a.chosen, a.removed, a.unlinked = nil, "", account{}
+		a.chosen, a.removed, a.unlinked, a.successor, a.ownersWord = nil, "", account{}, nil, ownersWord{}
 		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.decodeJSON().getString("detail"))
 	}
 	sc.checkGuarantees(&a)

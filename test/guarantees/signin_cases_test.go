@@ -2,62 +2,53 @@ package guarantees
 
 import (
 	"testing"
-	"time"
 
 	"domicile/oidc/oidctest"
 )
 
 // Dan's account takes a new address and gives it up again, and a new hire gets that address. Until Dan signs in again, the product
 // cannot tell the new hire from Dan with a new NameID. Random sequences rarely reach this case.
-func TestNewcomer_isRefusedWhileAnotherAccountLastHadTheAddress(t *testing.T) {
+func TestNewcomer_isHeldWhileAnotherAccountLastHadTheAddress(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		dan := sc.people[3]
 		own, reused := dan.mailbox, mailbox{sc.handles[7], dan.mailbox.domain}
 		user := sc.linkByName(dan, (*person).loginName)
 		dan.mailbox = reused
-		sc.newSubstep().signIn(dan)
+		sc.newSubstep().answerTruthfully(sc.expectOutcome(dan, "held").hold)
 		dan.mailbox = own
 		hire := sc.newPerson(reused)
-		if got := sc.newSubstep().signIn(hire); got != "" {
-			t.Errorf("the new hire got the user %s, although the account may be Dan's", got)
-		}
-		sc.newSubstep().signIn(dan)
+		sc.expectOutcome(hire, "held")
+		sc.expectOutcome(dan, user)
 		if got := sc.newSubstep().signIn(hire); got == "" || got == user {
 			t.Errorf("after Dan's next sign-in, the new hire got the user %q; Dan has %q", got, user)
 		}
 	})
 }
 
-// An operator changes Dan's address, and a new hire gets the old one as an alias. Dan's account sends no display name, so it may
+// An operator changes Dan's address, and a new hire gets the old one as an alias. Dan's account still sends it, so it may
 // be the new hire's by now. Admitting it could sign the new hire in as Dan, even after the new hire has left.
-func TestFormerAddress_isRefusedOnceAnotherUserHasHadIt(t *testing.T) {
+func TestFormerAddress_isHeld(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		dan := sc.people[3]
 		former, current := dan.mailbox, mailbox{sc.handles[7], dan.mailbox.domain}
 		user := sc.linkByName(dan, (*person).staffNumber)
 		sc.mustRun(do.UpdateUser.Spec, object{"email": current.String()}, user)
-		expectSignIn := func(when, want string) {
-			attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
-			if got := attempt.outcome(); got != want {
-				t.Errorf("%s, Dan got %q, want %q", when, got, want)
-			}
-		}
-		expectSignIn("while nobody else has the address", user)
+		sc.expectOutcome(dan, "held")
 		hire := sc.newPerson(mailbox{sc.handles[6], former.domain})
 		hire.aliases = []mailbox{former}
 		sc.newSubstep().provision(hire)
-		expectSignIn("while the new hire has the address", "link_conflict")
+		sc.expectOutcome(dan, "held")
 		sc.newSubstep().deprovision(sc.pickUserOf(hire))
-		expectSignIn("after the new hire has left", "link_conflict")
+		sc.expectOutcome(dan, "held")
 		dan.mailbox = current
-		expectSignIn("with his current address", user)
+		sc.expectOutcome(dan, user)
 	})
 }
 
-// Someone who left before Dan was linked cannot have taken over Dan's account, so neither the product nor the model may refuse Dan.
-func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T) {
+// SCIM renames Dan, but his account goes on sending a leaver's former alias. One answer lets him in.
+func TestFormerAddress_isAcceptedAfterAnAnswer(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		domain := sc.people[3].mailbox.domain
@@ -70,7 +61,6 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 			t.Fatalf("the leaver did not get the alias %s", former)
 		}
 		sc.newSubstep().deprovision(holder)
-		sc.advanceClock(time.Second)
 		dan := sc.newPerson(former)
 		sc.newSubstep().provision(dan)
 		user := sc.linkByName(dan, (*person).staffNumber)
@@ -80,15 +70,19 @@ func TestFormerAddress_isAcceptedIfItsOtherHolderLeftBeforeTheLink(t *testing.T)
 			t.Fatalf("Dan's address is %q, want %q", got, current)
 		}
 		dan.mailbox = former
-		attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), dan, nil)
-		if got := attempt.outcome(); got != user {
-			t.Errorf("Dan got %q, want %q", got, user)
-		}
-		model := transition{world: sc.world, organization: sc.organization, before: sc.now}
-		if model.hasNextHolder(sc.pickUserOf(dan), attempt.sent) {
-			t.Error("the model would accept a refusal")
-		}
+		sc.newSubstep().answerTruthfully(sc.expectOutcome(dan, "held").hold)
+		sc.expectOutcome(dan, user)
 	})
+}
+
+// expectOutcome signs a person in, and requires a user or a reason.
+func (sc *stepContext) expectOutcome(p *person, want string) *signInAttempt {
+	sc.t.Helper()
+	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
+	if got := attempt.outcome(); got != want {
+		sc.t.Errorf("%v got %q, want %q", p, got, want)
+	}
+	return attempt
 }
 
 // useSAMLByName switches the connection of a domain to a SAML provider that sends no permanent ID.
@@ -149,9 +143,7 @@ func (sc *stepContext) provisionEverybodyFromGoogle() {
 // expectSignInOnlyAfterRun signs a person in through a new client at Google, before and after a run.
 func (sc *stepContext) expectSignInOnlyAfterRun(p *person) {
 	sc.setProvider(sc.now.connectionsFor(p.mailbox.domain)[0], sc.newGoogleConnectionBody(p.mailbox.domain, true))
-	if got := sc.newSubstep().signIn(p); got != "" || sc.exceptions[awaitsGoogleRun] != 1 {
-		sc.t.Errorf("before the run, %v got the user %q, with the exceptions %v", p, got, sc.exceptions)
-	}
+	sc.expectOutcome(p, "not_provisioned")
 	sc.connectGoogle()
 	sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 	if got, want := sc.newSubstep().signIn(p), sc.now.findProvisionedUser(p.accountID()).id(); got == "" || got != want {
@@ -160,21 +152,19 @@ func (sc *stepContext) expectSignInOnlyAfterRun(p *person) {
 }
 
 // An owner moves Dan to another connection before the identity provider does. His old account looks like that of a next holder.
-func TestMovedUser_isRefusedAtTheOldConnectionWithoutADisplayName(t *testing.T) {
+func TestMovedUser_isHeldAtTheOldConnection(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		dan := sc.people[3]
 		sc.useSAMLByName(dan.mailbox.domain, (*person).loginName)
 		user := sc.newSubstep().signIn(dan)
 		sc.mustRun(do.UpdateUser.Spec, object{"email": mailbox{sc.handles[7], sc.domains()[1]}.String()}, user)
-		if got := sc.newSubstep().signIn(dan); got != "" || sc.exceptions[anotherConnection] != 1 {
-			t.Errorf("Dan got the user %q, with the exceptions %v", got, sc.exceptions)
-		}
+		sc.expectOutcome(dan, "held")
 	})
 }
 
 // A new hire signs in under another address than the invited one, and gets a second user. A new user name does not end that user's link.
-func TestRenamedJustInTimeUser_isRefusedWithAnotherUsersAddress(t *testing.T) {
+func TestRenamedJustInTimeUser_isHeldWithAnotherUsersAddress(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		domain := sc.people[3].mailbox.domain
@@ -194,8 +184,29 @@ func TestRenamedJustInTimeUser_isRefusedWithAnotherUsersAddress(t *testing.T) {
 		}
 		sc.mustRun(do.RenameUsers.Spec, object{"dry_run": false})
 		hire.mailbox = invited
-		if got := sc.newSubstep().signIn(hire); got != "" || sc.exceptions[ambiguous] != 1 {
-			t.Errorf("the new hire got the user %q, with the exceptions %v", got, sc.exceptions)
+		sc.expectOutcome(hire, "held")
+	})
+}
+
+// Dan moves to the domain of a second connection to the same identity provider. That connection cannot have his user, so he would
+// get a new one, without his block.
+func TestBlockedUser_getsNoNewUserAtAnotherConnection(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		for _, domain := range sc.domains() {
+			body := sc.newConnectionBody(domain, true)
+			c := sc.clients[body.getString("client_id")]
+			c.provider, c.pairwise, c.unverified = 0, false, false
+			sc.setClientSecret(c.ID, c.Secret)
+			body["issuer"] = sc.oidcProviders[0].Issuer()
+			sc.mustRun(do.DeleteConnection.Spec, nil, sc.now.connectionsFor(domain)[0].id())
+			sc.mustRun(do.CreateConnection.Spec, body)
 		}
+		user := sc.newSubstep().signIn(dan)
+		sc.next.blocks = user
+		sc.mustRun(do.BlockUser.Spec, nil, user)
+		dan.mailbox = mailbox{sc.handles[7], sc.domains()[1]}
+		sc.expectOutcome(dan, "foreign_user")
 	})
 }

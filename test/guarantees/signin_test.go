@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,12 +19,15 @@ import (
 type signInAttempt struct {
 	person *person
 	// sent is nil if the browser was not sent to an identity provider at which the person has an account.
-	sent           *assertion
-	clientRejected bool   // the identity provider received only outdated client secrets
-	overtaken      bool   // the connection's provider was replaced while the person was there
-	user           string // the user whose session was opened; empty if the sign-in was refused
-	refusal        object // the entry in the sign-in log
+	sent            *assertion
+	clientRejected  bool   // the identity provider received only outdated client secrets
+	overtaken       bool   // the connection's provider was replaced while the person was there
+	user            string // the user whose session was opened; empty if the sign-in was refused
+	refusal         object // the entry in the sign-in log
+	hold, reference string // the ID of a held sign-in, and the code that the person sees
 }
+
+var holdReference = regexp.MustCompile(`<code>(\w{4}-\w{4})</code>`)
 
 // sessionUser returns the ID of the browser's signed-in user, or "" if the browser has no session.
 func (w *world) sessionUser(o *organization, browser *oidctest.Browser) string {
@@ -60,7 +64,10 @@ func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, p *person, m
 		if !hasAccount {
 			return response{status: http.StatusNotFound}
 		}
-		attempt.sent, _ = sc.authenticate(browser, location, connection, p)
+		var page response
+		if attempt.sent, page = sc.authenticate(browser, location, connection, p); holdReference.Match(page.body) {
+			attempt.reference = string(holdReference.FindSubmatch(page.body)[1])
+		}
 		attempt.clientRejected = !usesSAML(connection) && !sc.receivedSecret(sc.clients[connection.getString("client_id")].Secret)
 		sc.trace[len(sc.trace)-1] += fmt.Sprintf(" at %s with %v", sc.names[connection.id()], attempt.sent)
 		return sc.readOutcome(browser, attempt)
@@ -94,10 +101,7 @@ func (a *signInAttempt) outcome() string {
 	return cmp.Or(a.user, a.reason())
 }
 
-// asksToUnlink reports whether the refusal says that unlinking the user's old account repairs it.
-func (a *signInAttempt) asksToUnlink(user string) bool {
-	return (a.reason() == "link_conflict" || a.reason() == "different_account") && a.refusal["user"] == user
-}
+func (a *signInAttempt) isHeld() bool { return a.reason() == "held" }
 
 // findAddressedConnection returns the connection whose request a redirect carries, or nil.
 func (sc *stepContext) findAddressedConnection(location *url.URL) object {

@@ -32,6 +32,13 @@ func (sc *stepContext) deprovision(user object) {
 	sc.callSCIM(http.MethodDelete, "Users", user.id(), nil)
 }
 
+// deactivate deactivates a user through SCIM.
+func (sc *stepContext) deactivate(user object) {
+	s := sc.newSubstep()
+	s.next.removed = user.id()
+	s.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false)))
+}
+
 // usualSCIMMapping usually returns the organization's mapping.
 func (sc *stepContext) usualSCIMMapping() scimMapping {
 	if sc.randomBool(15) {
@@ -62,8 +69,7 @@ func (sc *stepContext) removeUser(user object) {
 	case user["source"] != "scim":
 		s.runOperation(do.DeleteUser.Spec, nil, user.id())
 	case deactivate:
-		s.next.removed = user.id()
-		s.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false)))
+		s.deactivate(user)
 	default:
 		s.deprovision(user)
 	}
@@ -85,29 +91,19 @@ func (sc *stepContext) announce(p *person) {
 
 func (sc *stepContext) maybeSignIn(p *person) {
 	if sc.randomBool(65) {
-		sc.signInAndRepair(p)
+		sc.signInAndAnswer(p)
 	}
 }
 
-// signInAndRepair signs a person in. Usually, the operator first creates a connection if there is none. If the refusal asks
-// for it, the operator sometimes unlinks the person's old account.
-func (sc *stepContext) signInAndRepair(p *person) {
+// signInAndAnswer signs a person in. Usually, the operator first creates a connection if there is none. If the sign-in is held, an
+// owner often answers at once.
+func (sc *stepContext) signInAndAnswer(p *person) {
 	if len(sc.now.connectionsFor(p.mailbox.domain)) == 0 && sc.randomBool(70) {
 		sc.createConnection(sc.newConnectionBody(p.mailbox.domain, sc.randomBool(70)))
 	}
 	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
-	user := sc.now.findResource("user", attempt.refusal.getString("user"))
-	if attempt.reason() == "identifier_changed" && sc.randomBool(70) {
-		sc.newSubstep().withActor(operator).resetLinks(attempt.sent.connection)
-		sc.newSubstep().signIn(p)
-	}
-	if !attempt.asksToUnlink(user.id()) || !sc.belongsTo(p)(user) || sc.randomBool(30) {
-		return
-	}
-	s := sc.newSubstep().withActor(operator)
-	s.next.unlinked.user = user.id()
-	if s.runOperation(do.DeleteLinks.Spec, nil, user.id()).isSuccess() && sc.newSubstep().signIn(p) != "" {
-		sc.succeeded["sign-in after the repair"]++
+	if attempt.hold != "" && sc.randomBool(65) {
+		sc.newSubstep().answerTruthfully(attempt.hold)
 	}
 }
 
@@ -202,5 +198,5 @@ var identitySteps = []stepKind{
 		}
 	}},
 	{1, func(sc *stepContext) { sc.resetLinks(sc.pickConnection().id()) }},
-	{7, func(sc *stepContext) { sc.signInAndRepair(sc.pickPerson()) }},
+	{7, func(sc *stepContext) { sc.signInAndAnswer(sc.pickPerson()) }},
 }

@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"time"
@@ -34,7 +35,7 @@ func replaceOp(path string, value any) object {
 func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 	intent, path := sc.next, "/"+resource
 	if method != http.MethodPost {
-		if path += "/" + id; id == "" {
+		if path += "/" + sc.scimIDOf(id); id == "" {
 			return
 		}
 	}
@@ -65,13 +66,21 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 	}
 }
 
+// scimIDOf returns the ID by which SCIM knows a user or a group.
+func (o *organization) scimIDOf(id string) string {
+	if user := o.now.findUser(id); user["deleted"] != nil && len(o.now.filterResources("user", fieldIs("scim_id", id))) > 0 {
+		return "former-" + id // The record's next holder has the ID.
+	}
+	return cmp.Or(o.now.findUser(id).getString("scim_id"), id)
+}
+
 func (sc *stepContext) pickProvisionedUser() object {
 	return sc.pickResource("user", fieldIs("source", "scim"))
 }
 
 func (sc *stepContext) changeGroupMembers() {
 	user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
-	members := []object{{"value": user.id(), "display": user.getString("display_name")}}
+	members := []object{{"value": sc.scimIDOf(user.id()), "display": user.getString("display_name")}}
 	sc.callSCIM(http.MethodPatch, "Groups", sc.pickResource("group").id(), newPatch(object{
 		"op": pick(sc, "add", "add", "remove"), "path": "members", "value": members,
 	}))

@@ -249,7 +249,7 @@ func (sc *stepContext) checkUnnamedColleague(p *person, user object) {
 	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
 	isForeseeable := attempt.sent != nil && (attempt.sent.address != "" || user["source"] != "scim") &&
 		!slices.ContainsFunc(sc.now.allUsers(), func(other object) bool {
-			return other.id() != user.id() && sc.namesOf(other).has(attempt.sent.userName)
+			return other.id() != user.id() && namesOf(other).has(attempt.sent.userName)
 		})
 	if isForeseeable && attempt.user != user.id() && !sc.now.organizationRecord().getBool("suspended") {
 		sc.fail(noLockOut, "the test before a switch did not name a user who is lost", "%s", user.id())

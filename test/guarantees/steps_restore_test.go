@@ -104,9 +104,13 @@ func (sc *stepContext) checkPredictedValues(predicted object) {
 	}
 	for f, want := range announced {
 		for _, kind := range []string{"user", "connection"} {
-			if resource := sc.now.findResource(kind, f.id); resource != nil && fmt.Sprint(resource[f.field]) != want {
-				sc.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id,
-					resource[f.field], want)
+			resource := sc.now.findResource(kind, f.id)
+			got := resource[f.field]
+			if f.field == "active" { // A restore sets the status at the source, and lifts no block.
+				got = isActiveAtSource(resource)
+			}
+			if resource != nil && fmt.Sprint(got) != want {
+				sc.fail(previews, "the preview predicted a different "+f.field, "%s has %v, predicted: %q", f.id, got, want)
 			}
 		}
 	}
@@ -194,7 +198,7 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 		return c.after == "" || c.field == "user_name" // The name is checked as a field of the user.
 	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.
 		// If the restore also deactivated the user, the undo does not grant access just to delete an active user.
-		return c.before == "" || c.field == "deleted" || c.field == "active" && c.after == "false"
+		return c.before == "" || c.field == "deleted" || strings.HasPrefix(c.field, "active") && c.after == "false"
 	case "key", "machine client": // The caller who restores an API key or machine client counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "schema": // Attributes are never removed from a schema.

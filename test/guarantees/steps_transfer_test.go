@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 )
 
 // uploadArchive sends the parts of an archive to a region, and returns the archive's index.
@@ -143,14 +142,6 @@ func (sc *stepContext) importPerson() {
 	if got["outcome"] != "refused" && before.findUser(got.id()) == nil && sc.now.findResource("user", got.id())["invitation"] == nil {
 		sc.imported = append(sc.imported, row)
 	}
-}
-
-func isImportedLink(link object) bool {
-	return strings.HasPrefix(link.getString("subject"), "stranger-")
-}
-
-func (o *observation) hasImportedLink(user string) bool {
-	return len(o.filterResources("link", fieldIs("user", user), isImportedLink)) > 0
 }
 
 // importUnverifiedEmail imports a user with an unverified email address, which may belong to an existing user. The

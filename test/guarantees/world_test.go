@@ -36,7 +36,7 @@ type world struct {
 	operation  string // operation that is being checked
 	trace      []string
 	succeeded  map[string]int
-	exceptions map[exception]int
+	excuses    map[cause]int
 	unique     int
 	relayState string // of the SAML request in progress, because the test's providers do not return it
 
@@ -78,7 +78,7 @@ func (o *organization) domains() []string {
 }
 
 func newWorld(t *testing.T, level uint64, withGoogle bool) *world {
-	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, exceptions: map[exception]int{}}
+	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, excuses: map[cause]int{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.startProviders(withGoogle)
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {

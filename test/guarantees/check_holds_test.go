@@ -1,0 +1,259 @@
+package guarantees
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// holdModel records the questions to the owners, and what owners have decided.
+type holdModel struct {
+	held     map[string]*heldSignIn // by the ID of the hold
+	declined []*assertion           // the accounts that are none of their candidates', but could not get a user
+	refused  map[string]*assertion  // by the ID of the refused account
+	// everRefused also holds the accounts that were allowed again. A restore without a copy may refuse them again.
+	everRefused map[string]*assertion
+
+	blocked map[string]string // the externalId of each blocked user, by user ID; it outlasts the user
+	// absentAs holds the externalId that a user had at their deactivation, until their next sign-in.
+	absentAs map[string]string
+	// successors holds the person whom an unconfirmed user's record describes, if SCIM has given it to another.
+	successors        map[string]*person
+	references        map[string]string // what the page of a held sign-in has shown, by the ID of the hold
+	isTakeoverAllowed bool
+}
+
+func newHoldModel() holdModel {
+	return holdModel{
+		held: map[string]*heldSignIn{}, refused: map[string]*assertion{}, everRefused: map[string]*assertion{},
+		blocked: map[string]string{}, absentAs: map[string]string{}, successors: map[string]*person{}, references: map[string]string{},
+	}
+}
+
+// A heldSignIn is the truth behind a hold.
+type heldSignIn struct {
+	*assertion
+	person     *person
+	candidates []string
+}
+
+func (w *world) listHolds(o *organization) []object {
+	holds := w.runAsOperator(o.region, do.ListHolds.Spec, nil, o.id).decodeJSON().getObjects("held_sign_ins")
+	slices.SortStableFunc(holds, func(a, b object) int { return a.getTime("first_at").Compare(b.getTime("first_at")) })
+	return holds
+}
+
+func candidateIDs(hold object) (ids []string) {
+	for _, candidate := range hold.getObjects("candidates") {
+		ids = append(ids, candidate.getString("user"))
+	}
+	return ids
+}
+
+func isAboutUser(hold object) bool { return hold["cause"] == "changed_external_id" }
+
+// recordHold checks that the API lists a held sign-in, and records whose it is.
+func (t *transition) recordHold() {
+	attempt := t.signIn
+	if attempt == nil || t.organization != t.target || !attempt.isHeld() || attempt.overtaken {
+		return
+	}
+	holds := t.listHolds(t.organization)
+	i := slices.IndexFunc(holds, func(hold object) bool {
+		account := hold.getObject("account")
+		return account["connection"] == attempt.sent.connection && hasSubject(account, attempt.sent.subject())
+	})
+	if user := attempt.refusal.getString("user"); i < 0 {
+		i = slices.IndexFunc(holds, fieldIs("id", user))
+	}
+	if i < 0 {
+		t.fail(noLockOut, "a held sign-in is not listed", "%s %s", mustEncodeJSON(holds), t.describeSignIn())
+		return
+	}
+	hold := holds[i]
+	hasOwner := slices.ContainsFunc(hold.getObjects("candidates"), fieldIs("role", "owner"))
+	switch shown := hold.getString("reference"); {
+	case attempt.reference == "", !hasOwner && shown != attempt.reference:
+		t.fail(noLockOut, "the person and the owner see different references", "%q and %q", attempt.reference, shown)
+	case hasOwner && shown != "":
+		t.fail(owners, "the API reveals the reference of an owner's hold", "%s", mustEncodeJSON(hold))
+	}
+	attempt.hold, t.references[hold.id()] = hold.id(), attempt.reference
+	if !isAboutUser(hold) {
+		t.held[hold.id()] = &heldSignIn{attempt.sent, attempt.person, candidateIDs(hold)}
+	}
+}
+
+// hasSubject reports whether a link or a held account has a subject. With SAML, the API shows it after a prefix.
+func hasSubject(account object, subject string) bool {
+	return account["subject"] == subject || strings.HasSuffix(account.getString("subject"), ":"+subject)
+}
+
+// isSameAccount reports whether a refusal of one account applies to another. A NameID counts only together with its address.
+func isSameAccount(a, b *assertion) bool {
+	return a.issuer == b.issuer && a.idSource == b.idSource && a.subject() == b.subject() && (a.idSource != "" || a.address == b.address)
+}
+
+func (m *holdModel) isRefusedAccount(sent *assertion) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.refused)), func(a *assertion) bool { return isSameAccount(a, sent) })
+}
+
+// mayBeRefusedAccount also covers an account that was refused by its NameID, and has started to send an ID.
+func (m *holdModel) mayBeRefusedAccount(sent *assertion) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(m.refused)), func(a *assertion) bool {
+		return a.issuer == sent.issuer && slices.Contains(sent.values(), a.subject())
+	})
+}
+
+func (m *holdModel) wasDeclined(sent *assertion) bool {
+	return slices.ContainsFunc(m.declined, func(a *assertion) bool { return isSameAccount(a, sent) })
+}
+
+func (m *holdModel) isExternalIDBlocked(id string) bool {
+	return id != "" && slices.Contains(slices.Collect(maps.Values(m.blocked)), id)
+}
+
+// checkRestrictions checks blocks, unconfirmed users and refused accounts.
+func (t *transition) checkRestrictions() {
+	t.recordBlocks()
+	t.recordRefusals()
+	for _, user := range t.after.resources["user"] {
+		t.checkBlock(user)
+		t.checkAbsence(user)
+		if user.getBool("blocked") || user.getBool("unconfirmed") {
+			t.checkRestrictedUser(user)
+		}
+	}
+}
+
+func (t *transition) recordBlocks() {
+	if t.organization != t.target {
+		return
+	}
+	if t.blocks != "" {
+		t.blocked[t.blocks] = ""
+	}
+	if user := t.before.findUser(t.unblocks); user.getBool("blocked") {
+		maps.DeleteFunc(t.blocked, func(id, externalID string) bool {
+			isPredecessor := externalID != "" && externalID == user["external_id"] && t.before.findResource("user", id) == nil
+			return id == user.id() || isPredecessor
+		})
+	}
+}
+
+// checkBlock checks that a user is blocked exactly if an owner has blocked them, or an earlier user with their externalId.
+func (t *transition) checkBlock(user object) {
+	id, externalID := user.id(), user.getString("external_id")
+	old := t.before.findResource("user", id)
+	_, isBlocked := t.blocked[id]
+	inherits := (old == nil || old["external_id"] != user["external_id"]) && t.isExternalIDBlocked(externalID)
+	isFromBackup := t.deletedWithoutCopy && user.getBool("blocked")
+	switch {
+	case (isBlocked || inherits) && !user.getBool("blocked"):
+		t.fail(revocations, "a block does not apply", "%s", t.describe(user))
+	case isBlocked, inherits, isFromBackup:
+		t.blocked[id] = externalID
+		if inherits && !isBlocked {
+			t.succeeded["inherited block"]++
+		}
+	case user.getBool("blocked"):
+		t.fail(noLockOut, "a user is blocked without an owner's request", "%s", t.describe(user))
+	}
+}
+
+// checkAbsence checks that a user is unconfirmed exactly if their externalId has changed between a deactivation and their next sign-in.
+func (t *transition) checkAbsence(user object) {
+	id, externalID := user.id(), user.getString("external_id")
+	if t.deletedWithoutCopy { // The region knows only what the backup says.
+		t.absentAs[id] = unknownExternalID
+	}
+	if t.organization == t.target && t.signIn != nil && t.signIn.user == id {
+		delete(t.absentAs, id)
+	}
+	if t.organization == t.target && slices.Contains(t.confirms, id) {
+		t.absentAs[id] = externalID
+	}
+	if old := t.before.findResource("user", id); old != nil && t.absentAs[id] == "" && (isRemoved(old) || isRemoved(user)) {
+		t.absentAs[id] = old.getString("external_id")
+	}
+	former, isUnconfirmed := t.absentAs[id], user.getBool("unconfirmed")
+	switch {
+	case former == unknownExternalID:
+	case former != "" && externalID != "" && externalID != former && !isUnconfirmed:
+		t.fail(rightPerson, "a user returned with another externalId, and nobody is asked", "was %s: %s", former, t.describe(user))
+	case isUnconfirmed && (former == "" || former == externalID):
+		t.fail(noLockOut, "a user is unconfirmed although their externalId has not changed", "%s", t.describe(user))
+	}
+	if t.organization == t.target && t.successor != nil && t.wasExplicitlyRequested(id) {
+		t.successors[id] = t.successor
+	}
+	if p := t.successors[id]; p != nil && !isUnconfirmed {
+		t.excuse(reusedDirectory)
+		t.addHolder(id, p)
+		delete(t.successors, id)
+	}
+}
+
+const unknownExternalID = "?"
+
+// checkRestrictedUser checks that a blocked or unconfirmed user has no access, and that SCIM sees its own value.
+func (t *transition) checkRestrictedUser(user object) {
+	id := user.id()
+	hasSession := len(t.after.filterResources("session", fieldIs("user", id))) > 0
+	if user.getBool("active") || hasMoreAccess(user, nil) || hasSession {
+		t.fail(revocations, "a blocked or unconfirmed user has access", "%s", mustEncodeJSON(user))
+	}
+	if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) == id {
+		t.fail(revocations, "the browser of a blocked or unconfirmed user is signed in", "%s", id)
+	}
+	isAboutUser := t.removed == id || t.wasExplicitlyRequested(id)
+	if !strings.HasPrefix(t.action.operation, "SCIM P") || !isAboutUser || t.response.status != http.StatusOK {
+		return
+	}
+	t.succeeded["SCIM request for a restricted user"]++
+	if want := t.removed != id; t.response.decodeJSON().getBool("active") != want || isActiveAtSource(user) != want {
+		t.fail(previews, "SCIM does not see the status that it has set", "%s: %s", t.response.body, mustEncodeJSON(user))
+	}
+}
+
+// recordRefusals checks that the list of refused accounts changes only at an owner's request.
+func (t *transition) recordRefusals() {
+	if t.organization == t.target {
+		delete(t.refused, t.allows)
+	}
+	for _, account := range t.after.resources["refused account"] {
+		id := account.id()
+		switch {
+		case t.refused[id] != nil:
+		case t.refuses != nil:
+			t.refused[id], t.everRefused[id] = t.refuses, t.refuses
+		case t.deletedWithoutCopy && t.everRefused[id] != nil:
+			t.refused[id] = t.everRefused[id]
+		default:
+			t.fail(noLockOut, "an account is refused without an owner's request", "%s", mustEncodeJSON(account))
+		}
+	}
+	for id, account := range t.refused {
+		if t.after.findResource("refused account", id) == nil {
+			t.fail(revocations, "an account is no longer refused", "%v", account)
+		}
+	}
+}
+
+// isKeptByHold reports whether a marker is in a hold or a refusal that names no erased user. No erasure can find it there.
+func (t *transition) isKeptByHold(marker string) bool {
+	hasMarker := func(a *assertion) bool { return strings.Contains(strings.Join(a.values(), " ")+a.displayName, marker) }
+	isErased := func(id string) bool { return t.erased[id] }
+	namesErasedUser := func(a *assertion) bool {
+		return slices.ContainsFunc(t.before.allUsers(), func(user object) bool { return isErased(user.id()) && namesOf(user).has(a.address) })
+	}
+	for _, h := range t.held {
+		if hasMarker(h.assertion) && !slices.ContainsFunc(h.candidates, isErased) && !namesErasedUser(h.assertion) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.everRefused)), func(a *assertion) bool {
+		return strings.Contains(a.address+a.unverifiedAddress, marker) && !namesErasedUser(a)
+	})
+}
