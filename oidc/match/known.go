@@ -163,7 +163,7 @@ func (m *matcher) findAtOtherConnection() *directory.User {
 			if !ok || link.Unverified || !m.sharesID(link.WithSource(other)) {
 				continue
 			}
-			if user, _ := m.o.User(link.User); !isPresent(user) || (m.checkUserLimits(user) == 0 && !m.wasUnlinkedHere()) {
+			if user, _ := m.o.User(link.User); !user.Active || (m.checkUserLimits(user) == 0 && !m.wasUnlinkedHere()) {
 				return user
 			}
 		}
