@@ -15,10 +15,10 @@ const maxSubject = 255
 func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportOutcome) {
 	for _, account := range r.Accounts {
 		o := p.currentOrg()
-		connection, ok := FindConnection(o, account.Issuer, account.ClientID)
+		connection, ok := p.findConnection(account)
 		subject, isLinked := account.Subject, p.isLinked(user, account)
 		if ok {
-			subject = toLinkSubject(connection, account.Subject)
+			subject = match.ImportedSubject(connection, account.Subject)
 		}
 		switch {
 		case account.Subject == "" || len(subject) > maxSubject:
@@ -35,7 +35,7 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 		case !ok && p.dryRun, isLinked:
 		case !ok:
 			addNote(row, "skipped a linked account because its connection does not exist in the organization")
-		case connection.Legacy.NameIDFormat == saml.FormatTransient && connection.SAML.Attributes.ID == "":
+		case hasTransientSubjects(connection):
 			addNote(row, "skipped a linked account because its NameID is transient")
 		case len(o.RetiredLinksBySubject(connection.Issuer, subject)) > 0,
 			p.Draft.fork.WasAccountErased(p.Organization, connection.Issuer, subject):
@@ -50,23 +50,27 @@ func (p *Part) linkAccounts(user *directory.User, r *personRow, row *api.ImportO
 
 // isLinked reports whether the account is linked to the user.
 func (p *Part) isLinked(user *directory.User, account api.ImportAccount) bool {
-	connection, ok := FindConnection(p.currentOrg(), account.Issuer, account.ClientID)
+	connection, ok := p.findConnection(account)
 	if !ok {
 		return false
 	}
-	link, ok := p.currentOrg().Link(connection.ID, connection.Issuer, toLinkSubject(connection, account.Subject))
+	link, ok := p.currentOrg().Link(connection.ID, connection.Issuer, match.ImportedSubject(connection, account.Subject))
 	return ok && link.User == user.ID
 }
 
-// toLinkSubject returns the subject under which a sign-in looks for an account's link.
-func toLinkSubject(c *directory.Connection, value string) string {
-	switch {
-	case !c.IsSAML() || value == "":
-		return value
-	case c.SAML.Attributes.ID != "":
-		return match.AttributeID(c.SAML.Attributes.ID, value).Subject
+// hasTransientSubjects reports whether a connection's accounts have another subject at each sign-in.
+func hasTransientSubjects(c *directory.Connection) bool {
+	return c.Legacy.NameIDFormat == saml.FormatTransient && c.SAML.Attributes.ID == ""
+}
+
+// findConnection returns an account's connection. It remembers the last one, because comparing issuers is slow, and no row changes a
+// connection.
+func (p *Part) findConnection(account api.ImportAccount) (*directory.Connection, bool) {
+	if account.Subject = ""; account != p.lastClient {
+		p.lastClient = account
+		p.lastConnection, _ = FindConnection(p.currentOrg(), account.Issuer, account.ClientID)
 	}
-	return (&match.Identity{NameID: value}).Subjects()[0]
+	return p.lastConnection, p.lastConnection != nil
 }
 
 // FindConnection returns the organization's connection for which IsSameClient is true.

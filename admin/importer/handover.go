@@ -45,7 +45,7 @@ func (p *Part) handOverToIdP(user *directory.User, r *personRow, row *api.Import
 // to someone else, so the name and email address come from the row instead.
 func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.UserFields, error) {
 	if user.EmailUnverified {
-		return r.UserFields.WithActive(r.Active && user.Active), nil
+		return r.UserFields.WithActive(r.Active && user.IsActiveAtSource()), nil
 	}
 	var merged, row map[string]json.RawMessage
 	if err := errors.Join(json.Unmarshal([]byte(user.Attributes.Text()), &merged),
@@ -78,8 +78,8 @@ func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.
 			schemas = append(schemas, attribute)
 		}
 	}
-	merged["schemas"], _ = json.Marshal(schemas)    // cannot fail for strings
-	merged["active"], _ = json.Marshal(user.Active) // cannot fail for a boolean
+	merged["schemas"], _ = json.Marshal(schemas)                // cannot fail for strings
+	merged["active"], _ = json.Marshal(user.IsActiveAtSource()) // cannot fail for a boolean
 	resource, err := json.Marshal(merged)
 	if err != nil {
 		return command.UserFields{}, err

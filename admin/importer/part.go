@@ -33,6 +33,9 @@ type Part struct {
 	teams        []teamIDs // indexed by position in the request
 
 	foreignIDs func() map[directory.ResourceID]bool // calls findForeignIDs when it is first needed
+
+	lastClient     api.ImportAccount // without a subject; see findConnection
+	lastConnection *directory.Connection
 }
 
 // Import imports the rows of a request and writes their outcomes to *out.

@@ -39,6 +39,12 @@ func (r *personRow) email() string {
 	return r.Emails[0]
 }
 
+// names returns the row's user name and its address, case-folded.
+func (r *personRow) names() []string {
+	names := slices.Compact([]string{r.UserNameKey, r.email()})
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
 func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error {
 	r := &personRow{ImportPerson: in}
 	if len(in.Resource) > 0 {
@@ -49,23 +55,23 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 		}
 		noteIgnoredAttributes(row, ignored)
 	}
-	user, err := p.findUserByID(r)
-	isMismatch := false
-	if err == nil && user == nil {
-		user, err = p.findUserByAddress(r)
-		isMismatch = user != nil && p.describesSomeoneElse(r, user)
+	d, err := p.decide(r)
+	switch {
+	case err != nil:
+		return err
+	case d.reason == "":
+		return p.applyPerson(d.user, r, row)
+	case d.user == nil:
+		*row = p.describeRefusal(d)
+		return nil
 	}
-	if err != nil {
+	// A row that would change nothing is harmless, so that a repeated import asks no question.
+	before := len(p.Draft.steps)
+	if err := p.applyPerson(d.user, r, row); err != nil || len(p.Draft.steps) == before {
 		return err
 	}
-	before := len(p.Draft.steps)
-	// The next holder of an address must not get the previous holder's access. A row that changes nothing is harmless.
-	if err = p.applyPerson(user, r, row); err == nil && isMismatch && len(p.Draft.steps) > before {
-		// The outcome keeps the user's ID, because the command line uses dry runs to find the rows that concern leavers.
-		*row = api.ImportOutcome{Outcome: api.ImportRefused, ID: row.ID}
-		addNote(row, "the user with this email address does not have the row's linked account or external ID. If they are the same person, give the row an ID and set it as the user's reference ID, or remove the subject and external ID from the row")
-		return p.Draft.rollBack(before)
-	}
+	err = p.Draft.rollBack(before)
+	*row = p.describeRefusal(d)
 	return err
 }
 
@@ -89,7 +95,7 @@ func (p *Part) applyPerson(user *directory.User, r *personRow, row *api.ImportOu
 		return err
 	}
 	noteAccessDifferences(user, r, row)
-	if user.Active && r.isInactive() && r.grantsAccess() {
+	if user.IsActiveAtSource() && r.isInactive() && r.grantsAccess() {
 		// An import does not deactivate users, so this user could use access that the source denies.
 		addNote(row, "skipped the teams, roles and linked accounts because the user is inactive in the source")
 		return nil
@@ -109,55 +115,13 @@ func (p *Part) findUserByID(r *personRow) (*directory.User, error) {
 		provisioned, directory.ResourceID(referred), directory.ResourceID(r.ID), p.deriveUserID(r),
 	} {
 		if user, ok := o.User(id); ok {
-			return user, p.checkSameUser(user, r)
+			return user, nil
 		}
 		if o.IsIDInUse(id) || p.Draft.fork.IsErased(p.Organization, id) {
 			return nil, conflictErrorf("the user was deleted from this organization")
 		}
 	}
 	return nil, nil
-}
-
-// findUserByAddress returns the existing user who has or had the row's address, or nil if a new user may get it.
-func (p *Part) findUserByAddress(r *personRow) (*directory.User, error) {
-	o := p.currentOrg()
-	// Check for an erased person before matching by email address. Otherwise, a new user with the same email address
-	// would get the erased person's roles.
-	names := append([]string{r.UserNameKey}, r.Emails[:min(1, len(r.Emails))]...)
-	if p.Draft.fork.IsErasedIdentity(p.Organization, r.ReferenceID, r.SCIMID, names...) ||
-		slices.ContainsFunc(names, func(name string) bool {
-			return p.Draft.fork.WasNameErased(p.Organization, name) && !o.IsPrimaryName(name)
-		}) {
-		return nil, conflictErrorf("a user with this ID or email address was erased. If this is a different person, invite them and set their reference ID to the row's ID")
-	}
-	user, err := p.findUserByNameOrEmail(r)
-	if err != nil {
-		return nil, err
-	}
-	if user != nil {
-		return user, p.checkEmailMatch(user, r)
-	}
-	if err := p.checkNotDeprovisioned(r); err != nil {
-		return nil, err
-	}
-	return p.findRenamedUser(r)
-}
-
-// checkSameUser rejects a row whose ID matches one user but whose name or email address matches another, because it
-// would be unclear which user should get the row's roles.
-func (p *Part) checkSameUser(user *directory.User, r *personRow) error {
-	o := p.currentOrg()
-	other, taken := o.UserByName(r.UserNameKey)
-	if !taken && len(r.Emails) > 0 && !slices.Contains(user.Emails, r.Emails[0]) {
-		for other = range o.UsersByEmail(r.Emails[0]) {
-			taken = true
-			break
-		}
-	}
-	if taken && other.ID != user.ID && !slices.Contains(user.Emails, r.UserNameKey) {
-		return conflictErrorf("the row's ID belongs to %s, but the row's email address or user name belongs to another user", user.UserName)
-	}
-	return nil
 }
 
 // deriveUserID derives a stable user ID from the row, so that later imports can recognize and skip an erased person. It
@@ -221,12 +185,15 @@ func noteAccessDifferences(user *directory.User, r *personRow, row *api.ImportOu
 		addNote(row,
 			"applications will see a new sub claim for this user. The original ID is preserved only if the user is new and the ID is a UUID that no other organization uses")
 	}
-	switch {
-	case r.UserName == "" || user.Active == r.Active:
-	case user.Active && user.Source == directory.SourceSCIM:
+	if user.Is(directory.Blocked) {
+		addNote(row, "the user is blocked, and stays blocked")
+	}
+	switch isActive := user.IsActiveAtSource(); {
+	case r.UserName == "" || isActive == r.Active:
+	case isActive && user.Source == directory.SourceSCIM:
 		addNote(row,
 			"the existing user is still active; to revoke access, deactivate the user again at the identity provider")
-	case user.Active:
+	case isActive:
 		addNote(row,
 			"the existing user is still active; to revoke their access, run 'domicile user update --active false'")
 	default:

@@ -68,7 +68,12 @@ type ImportPerson struct {
 
 	ExternalIDs     []string        `json:"external_ids,omitempty" is:"items=20 text=exact" doc:"External IDs that are not stored. The row is rejected if they show that it describes a leaver, or someone other than the user with its email address."`
 	SkippedAccounts []ImportAccount `json:"skipped_accounts,omitempty" is:"items=20" doc:"Accounts that are not linked, but are checked like external_ids."`
+
+	SameAs string `json:"same_as,omitempty" is:"length=128 text=exact" doc:"The answer for a row that is in doubt: the ID of the existing user whom the row describes, or \"new\" for a new user. No answer reactivates a user, or brings back a deleted or erased one."`
 }
+
+// ImportAsNew is the value of ImportPerson.SameAs for a person who has no user yet.
+const ImportAsNew = "new"
 
 // ImportPlace is a membership in one of the imported teams.
 type ImportPlace struct {
@@ -121,6 +126,16 @@ type ImportOutcome struct {
 	Notes   []string `json:"notes,omitempty" doc:"Messages that explain why the row was rejected or only partly imported."`
 
 	Match *ImportMatch `json:"match,omitempty"`
+
+	InDoubt    bool              `json:"in_doubt,omitempty" doc:"Whether the row was refused because it is unclear whom it describes. Send it again with same_as."`
+	Candidates []ImportCandidate `json:"candidates,omitempty" doc:"Up to three users whom a row in doubt may describe."`
+}
+
+// ImportCandidate is a user whom a row in doubt may describe.
+type ImportCandidate struct {
+	ID       string `json:"id"`
+	UserName string `json:"user_name"`
+	State    string `json:"state" is:"enum=active|inactive|deleted" doc:"The user's state. A deleted user cannot be the answer."`
 }
 
 // ImportMatch identifies the existing organization that an import matched.

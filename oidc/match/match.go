@@ -72,11 +72,14 @@ func Decide(view *state.View, connection *directory.Connection, id *Identity) Re
 	return m.decide()
 }
 
-func (m *matcher) decide() Result {
+func (m *matcher) decide() Result { return m.conclude(m.applyRules()) }
+
+// applyRules returns the first verdict, and the rule that gave it.
+func (m *matcher) applyRules() (directory.Rule, *verdict) {
 	m.findByID()
 	for _, rule := range rules {
 		if v := rule.apply(m); v != nil {
-			return m.conclude(rule.name, v)
+			return rule.name, v
 		}
 	}
 	panic("match: the last rule returned no verdict")
@@ -88,6 +91,8 @@ type matcher struct {
 	o          *state.Organization
 	connection *directory.Connection
 	id         *Identity
+
+	trustsAnyDomain bool // set for a row of an import, because the operator vouches for the file
 
 	subjects []string // see Identity.Subjects
 	address  string   // see Identity.Address

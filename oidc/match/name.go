@@ -167,7 +167,8 @@ func (m *matcher) trustsUserName(name, key string) bool {
 
 // trustsEmail reports whether the account's address may match.
 func (m *matcher) trustsEmail() bool {
-	return m.id.EmailVerified && m.email != m.o.Record().RootEmail && m.o.IsAuthoritative(m.connection, EmailDomain(m.address))
+	return m.id.EmailVerified && m.email != m.o.Record().RootEmail &&
+		(m.trustsAnyDomain || m.o.IsAuthoritative(m.connection, EmailDomain(m.address)))
 }
 
 // canMatchByEmail reports whether an address can link an account to the user. The root user signs in by other means, and an

@@ -141,6 +141,7 @@ func (p *Plan) checkHeader(t *table) error {
 	}
 	if !slices.ContainsFunc([]string{
 		"email", "user_name", "team", "teams", "team_id", "team_scim_id", "organization", "organization_id", "issuer", "idp_entity_id",
+		"same_as",
 	}, t.hasColumn) {
 		return errors.New("the table has no email, team or organization column; map one with a flag such as --column email=Contact")
 	}

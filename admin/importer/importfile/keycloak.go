@@ -271,7 +271,7 @@ func flattenGroups(groups []realmGroup, prefix string) (all []realmGroup) {
 func (r *realmImport) addGroup(o *Organization, group realmGroup) (api.ImportPlace, bool) {
 	team := newTeam(r.file, group.Name, api.ImportTeam{ReferenceID: group.ID})
 	index, err := o.addTeam(team)
-	if err != nil && !slices.Contains(r.Findings, Finding{team.Source, true, err.Error()}) {
+	if err != nil && !slices.Contains(r.Findings, Finding{Source: team.Source, Refused: true, Reason: err.Error()}) {
 		r.addRejection(team.Source, err)
 	}
 	return api.ImportPlace{Team: index}, err == nil

@@ -185,8 +185,8 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 	}
 	earlier := o.findConnection(next)
 	if earlier != nil && isSAML { // The two may identify users differently, so their accounts must not be mixed.
-		r.Findings = append(r.Findings, Finding{source, p.signsUsersIn(),
-			"the identity provider is not imported, because " + earlier.Description + " has the same entity ID; create its connection manually"})
+		r.Findings = append(r.Findings, Finding{Source: source, Refused: p.signsUsersIn(),
+			Reason: "the identity provider is not imported, because " + earlier.Description + " has the same entity ID; create its connection manually"})
 		return
 	}
 	// Merging would disable the twin. A connection that only a table names is no twin, and takes the provider's state.

@@ -69,6 +69,7 @@ type Finding struct {
 	// Refused is true if the whole row was rejected. It is false if only part of a row was skipped, or if this kind of
 	// data is never imported.
 	Refused bool   `json:"refused"`
+	InDoubt bool   `json:"in_doubt,omitempty"` // the row was refused, and the column same_as can answer it
 	Reason  string `json:"why"`
 }
 
@@ -178,11 +179,11 @@ func readJSON(name string, text []byte, realms *keycloakExport, lists *scimLists
 }
 
 func (p *Plan) addRejection(source Source, reason error) {
-	p.Findings = append(p.Findings, Finding{source, true, reason.Error()})
+	p.Findings = append(p.Findings, Finding{Source: source, Refused: true, Reason: reason.Error()})
 }
 
 func (p *Plan) addNote(source Source, reason string) {
-	p.Findings = append(p.Findings, Finding{source, false, reason})
+	p.Findings = append(p.Findings, Finding{Source: source, Reason: reason})
 }
 
 var errNoOrganization = errors.New("this item has no organization; specify --organization")
@@ -322,6 +323,10 @@ func (o *Organization) addPerson(next *Person) (*Person, error) {
 			match = other
 		}
 	}
+	if match != nil && valuesConflict(match.SameAs, next.SameAs) {
+		match.mergeRestrictions(next)
+		return nil, fmt.Errorf("%s describes the same user, but has another value in same_as", match.Location)
+	}
 	switch {
 	case match == nil:
 		match, o.People = next, append(o.People, next)
@@ -352,6 +357,7 @@ func (p *Person) merge(other *Person) {
 		p.EmailUnverified = other.EmailUnverified
 	}
 	p.mergeRestrictions(other)
+	p.SameAs = cmp.Or(p.SameAs, other.SameAs)
 	for _, account := range other.Accounts {
 		p.Accounts = appendUnique(p.Accounts, account)
 	}

@@ -183,7 +183,7 @@ func TestKeycloak_importsRealm(t *testing.T) {
 		t.Error(sent)
 	}
 	if findings := fmt.Sprint(p.Findings); !strings.Contains(findings, "github") ||
-		!strings.Contains(findings, "bob} true this item has no organization") {
+		!strings.Contains(findings, "bob} true false this item has no organization") {
 		t.Error(findings)
 	}
 }

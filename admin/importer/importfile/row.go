@@ -69,7 +69,7 @@ func (r *row) checkIDs() error {
 			return fmt.Errorf("%s %s looks like a number that was reformatted by a spreadsheet; format the column as text and export again", field, id)
 		}
 	}
-	for _, field := range []string{"id", "team_id", "organization_id"} {
+	for _, field := range []string{"id", "team_id", "organization_id", "same_as"} {
 		if err := directory.ValidateReferenceID(r.get(field)); err != nil {
 			return fmt.Errorf("%s must be at most %d characters and must not contain spaces", field, directory.MaxReferenceID)
 		}
@@ -195,6 +195,9 @@ func (r *row) parsePerson(trustEmails bool) (*Person, error) {
 		return nil, nil
 	}
 	ids := api.ImportPerson{ReferenceID: r.get("id"), SCIMID: r.get("scim_id"), KeepAttributes: r.get("scim_id") != ""}
+	if ids.SameAs = r.get("same_as"); strings.EqualFold(ids.SameAs, api.ImportAsNew) {
+		ids.SameAs = api.ImportAsNew
+	}
 	prof := profile{
 		name:           r.getSingleLine("name"),
 		givenName:      r.getSingleLine("given_name"),

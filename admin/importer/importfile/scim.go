@@ -81,7 +81,7 @@ func (l *scimLists) readDocument(name string, position int, document json.RawMes
 		where := fmt.Sprint(name, ":#", max(list.StartIndex, 1)+i)
 		switch r, err := readResource(where, raw); {
 		case err != nil:
-			l.unreadable = append(l.unreadable, Finding{Source{Location: where}, true, err.Error()})
+			l.unreadable = append(l.unreadable, Finding{Source: Source{Location: where}, Refused: true, Reason: err.Error()})
 		case r.UserName != "":
 			l.users = append(l.users, r)
 		default:

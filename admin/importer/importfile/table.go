@@ -38,6 +38,7 @@ var fieldAliases = map[string]string{
 	"employee_number": "personalnummer",
 	"locale":          "",
 	"time_zone":       "zoneinfo",
+	"same_as":         "",
 
 	"email_verified":    "isemailverified emailverifiedat emailconfirmed emailconfirmedat confirmedat",
 	"verified_emails":   "verifiedemailaddresses",

@@ -29,7 +29,9 @@ func TestImport_givesNoRoleToTheNextHolderOfAnErasedUsersAddress(t *testing.T) {
 			p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
 		})
 		s.eraseAnnAfterHandover()
-		s.importTable(1, "email,role,ACCOUNT ann@,owner,SAML,ID1a").assertFinding(t, "t.csv:2", "does not have the row's linked account")
+		// Only from level 23 on does an erasure remember the account.
+		reason := map[uint64]string{command.Level22: "Answer in the column same_as", command.Level23: "was erased"}[level]
+		s.importTable(1, "email,role,ACCOUNT ann@,owner,SAML,ID1a").assertFinding(t, "t.csv:2", reason)
 		s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
 	}
 }

@@ -22,6 +22,7 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 	for name, tables := range map[string][2]string{
 		"NameID":                    {"email,ACCOUNT ann@,SAML,new", "email,role,ACCOUNT ann@,owner,SAML,old"},
 		"ID attribute":              {"email,id_attribute,ACCOUNT ann@,uid,SAML,new", "email,role,id_attribute,ACCOUNT ann@,owner,uid,SAML,old"},
+		"addresses as NameIDs":      {"email,ACCOUNT ann@,SAML,a@", "email,role,ACCOUNT ann@,owner,SAML,alee@"},
 		"merged rows":               {"email,ACCOUNT ann@,SAML,new", "email,role,ACCOUNT ann@,owner,SAML,old ann@,member,SAML,new"},
 		"subject without an issuer": {"scim_id,email,external_id 1,old@,ID1 2,ann@,ID2", "email,role,subject ann@,owner,ID1"},
 		"external ID of a link":     {"email,ACCOUNT old@,SAML,ID1 ann@,SAML,", "email,role,external_id ann@,owner,ID1"},
@@ -72,7 +73,7 @@ func TestImport_givesNoRoleToAnotherHolderOfTheAddress(t *testing.T) {
 			s := newShell(t)
 			s.run("org", "create", "acme")
 			s.importTable(0, tables[0])
-			s.importTable(1, tables[1]).assertFinding(t, "t.csv:2", "does not have the row's linked account")
+			s.importTable(1, tables[1]).assertInDoubt(t, "t.csv:2", s.getUser("acme", "ann@acme.example").ID)
 			// The role is still missing if a row without IDs can add it.
 			s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
 		})
@@ -95,7 +96,6 @@ func TestImport_acceptsHarmlessRowsThatShareOrChangeAnID(t *testing.T) {
 	for name, tables := range map[string][]string{
 		"repeated":                {shared, shared},
 		"an old and a new record": {"email,active,ACCOUNT old@,false,SAML,a ann@,true,SAML,a"},
-		"addresses as NameIDs":    {"email,ACCOUNT ann@,SAML,a@", "email,role,ACCOUNT ann@,admin,SAML,alee@"},
 		"two SCIM records":        {"scim_id,email,active,external_id 1,old@,false,ID1 2,ann@,true,ID1"},
 		"a table, then SCIM IDs": {
 			"id,email,active 1,old@,false 2,ann@,true", "scim_id,email,active,external_id 1,old@,false,ID1 2,ann@,true,ID1",

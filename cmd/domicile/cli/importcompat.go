@@ -18,6 +18,11 @@ var newImportField = regexp.MustCompile(`\.(ignore_names|email_unverified|provid
 // checkedIDField matches the import fields that v0.19 nodes reject.
 var checkedIDField = regexp.MustCompile(`\.(external_ids|skipped_accounts)$`)
 
+// answerField matches the import field that v0.41 nodes reject. Without it, a row could go to another user than the file says.
+var answerField = regexp.MustCompile(`\.same_as$`)
+
+var errAnswerUnsupported = errors.New("a node does not support the column same_as yet; " + upgradeHint)
+
 // uncheckedIDsFinding is only a warning, because such files have always worked with older nodes.
 var uncheckedIDsFinding = importfile.Finding{
 	Source: importfile.Source{Location: "region", Description: "a node of v0.19 or earlier"},

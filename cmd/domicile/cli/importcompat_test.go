@@ -20,7 +20,7 @@ func (s *shell) withOldNode() *shell {
 		body, _ := io.ReadAll(r.Body)
 		for field, parent := range map[string]string{
 			"ignore_names": "organization", "email_unverified": "people[0]", "provider_pending": "people[0]",
-			"keep_attributes": "people[0]", "external_ids": "people[0]", "skipped_accounts": "people[0]",
+			"keep_attributes": "people[0]", "external_ids": "people[0]", "skipped_accounts": "people[0]", "same_as": "people[0]",
 		} {
 			if bytes.Contains(body, []byte(field)) {
 				w.WriteHeader(http.StatusBadRequest)
@@ -70,4 +70,14 @@ func TestImport_omitsCheckedIDsThatAnOlderNodeRejects(t *testing.T) {
 	report := s.importTable(0, "email,external_id,email_verified ann@,ID1,true")
 	report.assertCounts(t, "people", map[string]int{"created": 1})
 	report.assertFinding(t, "region", "were not checked")
+}
+
+func TestImport_stopsIfAnOlderNodeRejectsAnAnswer(t *testing.T) {
+	t.Parallel()
+	s := newShell(t).withOldNode()
+	s.run("org", "create", "acme")
+	s.importTable(0, "email,same_as ann@,").assertCounts(t, "people", map[string]int{"created": 1})
+	s.assertError(1, "does not support the column same_as", "import", writeFile(t, "t.csv", "email,same_as\nbob@acme.example,new\n"),
+		"--organization", "acme")
+	s.assertError(1, "bob@acme.example", "user", "get", "acme", "bob@acme.example")
 }

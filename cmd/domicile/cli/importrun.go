@@ -78,6 +78,9 @@ func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err e
 	if out, err = r.postPart(part); isUnsupportedFieldError(err, newImportField) {
 		out, err = r.postWithoutUnsupportedFields(part)
 	}
+	if isUnsupportedFieldError(err, answerField) {
+		return out, errAnswerUnsupported
+	}
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
 	}
@@ -208,7 +211,7 @@ func (r *importRun) importRows(part *importfile.Part) error {
 // recordOutcome records the outcome of a row. A row that appears in several parts is counted once.
 func (r *importRun) recordOutcome(kind string, row *importfile.Source, outcome api.ImportOutcome) {
 	for _, note := range outcome.Notes {
-		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, Reason: note})
+		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, InDoubt: outcome.InDoubt, Reason: note})
 	}
 	if r.counted[row] {
 		return
@@ -285,20 +288,24 @@ func (r *importRun) printReport(t *target) error {
 func (r *importReport) findingsTable() table {
 	tbl := table{headers: []string{"WHERE", "WHAT", "OUTCOME", "WHY"}}
 	for _, kind := range []struct {
-		refused bool
-		label   string
-		limit   int
-	}{{true, "refused", 50}, {false, "note", 3}} {
+		refused, inDoubt bool
+		label            string
+		limit            int
+	}{{true, false, "refused", 50}, {true, true, "in doubt", 50}, {false, false, "note", 3}} {
 		var causes []string
 		rows := make(map[string]int)
 		for _, f := range r.Findings {
-			if f.Refused != kind.refused {
+			if f.Refused != kind.refused || f.InDoubt != kind.inDoubt {
 				continue
 			}
-			if rows[f.Reason]++; rows[f.Reason] <= kind.limit {
+			cause := f.Reason
+			if f.InDoubt { // Each of these reasons names other users.
+				cause = "answer in the column same_as"
+			}
+			if rows[cause]++; rows[cause] <= kind.limit {
 				tbl.rows = append(tbl.rows, []string{f.Location, f.Description, kind.label, f.Reason})
-			} else if rows[f.Reason] == kind.limit+1 {
-				causes = append(causes, f.Reason)
+			} else if rows[cause] == kind.limit+1 {
+				causes = append(causes, cause)
 			}
 		}
 		for _, cause := range causes {

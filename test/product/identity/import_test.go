@@ -48,12 +48,12 @@ func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 		want                 string
 	}{
 		"finds the user by their account":           {keep, "", "a", "the user"},
-		"is rejected without an ID":                 {keep, "", "", api.ImportRefused},
+		"is in doubt without an ID":                 {keep, "", "", "in doubt"},
 		"creates a person who has another ID":       {identify, "7", "b", api.ImportCreated},
-		"is rejected if only the row has an ID":     {keep, "7", "", api.ImportRefused},
+		"is in doubt if only the row has an ID":     {keep, "7", "", "in doubt"},
 		"is rejected if the account has another ID": {identify, "7", "a", api.ImportRefused},
-		"does not replace a deactivated user":       {(*workforce).deactivate, "7", "", api.ImportRefused},
-		"does not bring back a deleted user":        {(*workforce).deleteUser, "7", "", api.ImportRefused},
+		"does not replace a deactivated user":       {(*workforce).deactivate, "7", "", "in doubt"},
+		"does not bring back a deleted user":        {(*workforce).deleteUser, "7", "", "in doubt"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkforce(t, false)
@@ -62,6 +62,8 @@ func TestIdentity_importOfARowFromBeforeARename(t *testing.T) {
 			got := w.importAnn(c.referenceID, c.subject)
 			if got.ID == ann {
 				got.Outcome = "the user"
+			} else if got.InDoubt && len(got.Candidates) == 1 && got.Candidates[0].ID == ann {
+				got.Outcome = "in doubt"
 			}
 			if got.Outcome != c.want {
 				t.Errorf("the import returned %+v, want %s", got, c.want)
@@ -86,7 +88,7 @@ func TestIdentity_importMatchesNoAddressThatAnotherAccountHas(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
 	ann := w.wantNewUser(idpAccount{id: "a", email: "ann@acme.example", name: "Ann Lee"})
-	if got := w.importAnn("7", "b"); got.Outcome != api.ImportRefused {
+	if got := w.importAnn("7", "b"); got.Outcome != api.ImportRefused || !got.InDoubt || got.Candidates[0].ID != ann {
 		t.Errorf("the import of another account returned %+v", got)
 	}
 	if got := w.importAnn("8", "a"); got.ID != ann {
