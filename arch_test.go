@@ -98,7 +98,7 @@ var importTable = map[string][]string{
 	},
 	"httpapi/limit": {},
 
-	"cmd/domicile/node/jobs": append([]string{"admin/access"}, serviceImports...),
+	"cmd/domicile/node/jobs": append([]string{"admin/access", "oidc/match"}, serviceImports...),
 
 	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client that uses only the region's API
 

@@ -97,7 +97,6 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 		Outcome:    outcomeSignedIn,
 		Reason:     row.GeneralReason(),
 		Exact:      row.Reason,
-		Rule:       row.Rule.String(),
 		Reference:  row.Reference,
 		More:       row.More,
 		Connection: string(row.Connection),
@@ -110,8 +109,11 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 		Address:    row.Address,
 		Measures:   row.Measures,
 	}
+	if row.Rule != 0 {
+		out.Rule = row.Rule.String()
+	}
 	if row.Rule == directory.RuleHeld {
-		out.Exact = row.Rule.String()
+		out.Exact = out.Rule
 	}
 	out.Expected, out.Received = row.Mismatch()
 	if row.IsRefusal() {

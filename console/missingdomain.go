@@ -106,7 +106,10 @@ func addOfferedDomain(req *Request, initial url.Values) bool {
 
 // addMissingDomains names the missing domain in each refusal that it explains. It reads nothing unless there is such a refusal.
 func addMissingDomains(req *Request, rows []signInRow) error {
-	mayLackDomain := func(row signInRow) bool { return slices.Contains(domainRefusals, row.Exact) }
+	mayLackDomain := func(row signInRow) bool {
+		isHeld := row.Exact == directory.RuleHeld.String()
+		return slices.Contains(domainRefusals, row.Exact) || (isHeld && slices.Contains(domainRefusals, row.Reason))
+	}
 	if !slices.ContainsFunc(rows, mayLackDomain) {
 		return nil
 	}

@@ -79,11 +79,11 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 		{"deleted: externalId", "E-gone", "z@acme.example", nil, ReasonInactive},
 		{"deleted: address", "s12", "gone@acme.example", nil, ReasonInactive},
 		{"deleted: userName", "s13", "z@acme.example", map[string]any{"preferred_username": "GONE"}, ReasonInactive},
-		{"address shared by two users", "s14", "twin@acme.example", nil, ReasonNewcomerTaken},
+		{"address shared by two users", "s14", "twin@acme.example", nil, ReasonAmbiguousUser},
 		{"address linked to another identity", "s15", "alice@acme.example", nil, ReasonLinkConflict},
 		{
 			"name linked to another identity", "s16", "x@acme.example", map[string]any{"upn": "alice@acme.example"},
-			ReasonLinkConflict,
+			ReasonAmbiguousUser,
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -74,3 +74,19 @@ func TestProfile_listsEveryAddressAndAttribute(t *testing.T) {
 		t.Errorf("the NameID as the only address: %q", p.Emails)
 	}
 }
+
+func TestProfile_readsTheNameClaimAsAUserNameOnlyFromEntraID(t *testing.T) {
+	for issuer, want := range map[string][]string{
+		"https://sts.windows.net/7a9b1c1e-0000-4000-8000-000000000001/": {ada, "boss@acme.example"},
+		"https://sts.windows.net.example/":                              {ada},
+		"urn:example:idp":                                               {ada},
+	} {
+		f := newFixture(t)
+		f.idp.Change(func(s *samltest.Settings) { s.EntityID = issuer }) // An entity ID is only a name, and is never fetched.
+		f.sp.Provider = must(saml.ParseMetadata(f.idp.Metadata()))
+		assertion := f.mustVerify(func(r *samltest.Response) { r.Attributes = attributes(claims+"name", "boss@acme.example") })
+		if got := must(assertion.Profile(saml.Overrides{})).UserNames; !slices.Equal(got, want) {
+			t.Errorf("%s: the user names are %q, want %q", issuer, got, want)
+		}
+	}
+}

@@ -108,7 +108,7 @@ func TestAttack30_preventsAccountPreHijacking(t *testing.T) {
 			"preferred_username": regiontest.InvitedEmail, "upn": regiontest.InvitedEmail,
 		})
 		b := e.NewBrowser()
-		e.WantRefusal(b, acme.SignInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonNotProvisioned)
+		e.WantRefusal(b, acme.SignInViaOrgLink(b, "mallory@acme.example"), oidc.ReasonHeld)
 		if links := linkedSubjects(acme, id); len(links) != 0 {
 			t.Errorf("the invited user is linked to %v", links)
 		}
@@ -125,11 +125,11 @@ func TestAttack33_removedUsersCannotReturnViaJIT(t *testing.T) {
 	linked := acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	unlinked := acme.AddProvisionedUser("sub-bob", "bob@acme.example")
 	e.SignIn(e.NewBrowser(), "alice@acme.example")
-	wantRefused := func(why string) {
+	wantRefused := func(why string, forAlice oidc.Reason) {
 		t.Helper()
-		for _, email := range []string{"alice@acme.example", "bob@acme.example"} {
+		for email, want := range map[string]oidc.Reason{"alice@acme.example": forAlice, "bob@acme.example": oidc.ReasonInactive} {
 			b := e.NewBrowser()
-			e.WantRefusal(b, e.SignIn(b, email), oidc.ReasonInactive)
+			e.WantRefusal(b, e.SignIn(b, email), want)
 		}
 		if o, _ := e.Ledger.FSM.View().Organization(acme.ID); o.UserCount(directory.SourceJIT) != 0 {
 			t.Errorf("%s: a user was created just in time", why)
@@ -141,13 +141,13 @@ func TestAttack33_removedUsersCannotReturnViaJIT(t *testing.T) {
 	acme.Propose(&command.ReplaceUser{
 		ID: unlinked, UserFields: regiontest.NewUserFields("bob@acme.example", false, "bob@acme.example"),
 	})
-	wantRefused("deactivated")
+	wantRefused("deactivated", oidc.ReasonInactive)
 	acme.Propose(&command.DeleteUser{ID: linked})
 	acme.Propose(&command.DeleteUser{ID: unlinked})
-	wantRefused("deleted")
-	acme.Provider.RemoveUser("sub-alice") // a new subject with the same email address is refused too
+	wantRefused("deleted", oidc.ReasonInactive)
+	acme.Provider.RemoveUser("sub-alice") // a new subject with the same email address may be a new hire, so an owner decides
 	acme.AddIdPUser("sub-alice-2", "alice@acme.example", nil)
-	wantRefused("deleted, with another subject")
+	wantRefused("deleted, with another subject", oidc.ReasonHeld)
 	acme.AddIdPUser("sub-carol", "carol@acme.example", nil)
 	if done := e.SignIn(e.NewBrowser(), "carol@acme.example"); done.Status != http.StatusSeeOther {
 		t.Errorf("sign-in of a new user: status %d", done.Status)
@@ -310,7 +310,7 @@ func TestAttack35_scimCannotTakeOverInvitedUser(t *testing.T) {
 }
 
 // An attacker who has stolen a user's session, but not the credentials, cannot link another identity to that user.
-// Identities are linked only during sign-in, and only to the user that the identity provider authenticated.
+// Only an owner can link an identity outside a sign-in, which links it to the user that the identity provider authenticated.
 func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	e := regiontest.NewEnv(t, false)
 	acme := e.AddTenant("acme", "acme.example")
@@ -344,8 +344,8 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	e.SignIn(victim, "alice@acme.example")
 	stolen = e.CookiesMatching(victim, "domicile_session")
 	for _, r := range regiontest.APIRoutes() {
-		if strings.Contains(r.Path, "/links") &&
-			(r.Method != http.MethodGet && r.Method != http.MethodDelete || r.MinAuthority > api.Owner) {
+		createsLink := r.Method != http.MethodGet && r.Method != http.MethodDelete
+		if strings.Contains(r.Path, "/links") && (r.MinAuthority > api.Owner || (createsLink && r.ID != api.Do.CreateLink.ID)) {
 			t.Errorf("%s %s", r.Method, r.Path)
 		}
 	}

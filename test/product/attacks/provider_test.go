@@ -256,7 +256,7 @@ func TestAttack25_reassignedEmailCannotTakeOverAccount(t *testing.T) {
 		"tid": regiontest.TenantA, "oid": "a-mallory", "preferred_username": "mallory@acme.example", "xms_edov": true,
 	})
 	b := p.NewBrowser()
-	p.WantRefusal(b, p.SignInViaOrgLink(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	p.WantRefusal(b, p.SignInViaOrgLink(b, "alice@acme.example"), oidc.ReasonHeld)
 }
 
 // A multi-tenant issuer URL is rejected when it is entered, before any request is sent to it. The URL is also rejected

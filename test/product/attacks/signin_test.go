@@ -447,7 +447,7 @@ func TestAttack28_reusedEmailCannotTakeOverAccount(t *testing.T) {
 	acme.Provider.RemoveUser("sub-alice")
 	acme.AddIdPUser("sub-alice-2", "alice@acme.example", nil)
 	b := e.NewBrowser()
-	e.WantRefusal(b, e.SignIn(b, "alice@acme.example"), oidc.ReasonLinkConflict)
+	e.WantRefusal(b, e.SignIn(b, "alice@acme.example"), oidc.ReasonHeld)
 }
 
 func TestAttack31_lookalikeEmailAddressesDoNotMatch(t *testing.T) {

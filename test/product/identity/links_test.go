@@ -62,7 +62,7 @@ func TestLinks_showTheirEvidence(t *testing.T) {
 		}
 		_, path, _ := strings.Cut(api.Do.SaveSignIns.Endpoint(string(w.ID), ""), " ")
 		csv := w.Do(regiontest.AdminRequest{Method: "GET", Path: path}).Body
-		if !strings.Contains(csv, ",evidence\r\n") || !strings.Contains(csv, ",email\r\n") {
+		if !strings.Contains(csv, ",evidence,rule\r\n") || !strings.Contains(csv, ",email,names\r\n") {
 			t.Errorf("the CSV file is %q", csv)
 		}
 		console := regiontest.OpenSAMLConsole(w.SAMLOrg)
@@ -106,12 +106,12 @@ func TestUnlink_repairsAUserWhoHasOnlyRetiredLinks(t *testing.T) {
 	w.useClient("second")
 	w.useClient("first")
 	recreated := idpAccount{id: "new", email: "ann@acme.example"}
-	w.want(oidc.ReasonDifferentAccount, recreated)
+	w.want(directory.HoldNewAccount, recreated)
 
 	c, path := regiontest.OpenSAMLConsole(w.SAMLOrg), "/people/"+ann
 	c.Want(path, "an earlier one is still recognized")
 	question := c.FillIn(path, "unlink")
-	w.want(oidc.ReasonDifferentAccount, recreated)
+	w.want(directory.HoldNewAccount, recreated)
 	done := c.Tenant.SubmitConsoleForm(c.Browser, "/console/acme"+path, regiontest.DefaultFormValues(t, question, "unlink"))
 	regiontest.WantTexts(t, done.Body, "The accounts were unlinked.", `!value="unlink"`)
 	w.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: w.Path + "/users/" + ann + "/links"})
@@ -147,7 +147,7 @@ func TestResetLinks_matchesActiveUsersAgain(t *testing.T) {
 		c := regiontest.OpenSAMLConsole(w.SAMLOrg)
 		question := c.FillIn("/sign-in", "reset-links")
 		regiontest.WantTexts(t, question.Body, "This affects 2 users.")
-		w.want(oidc.ReasonLinkConflict, renumbered)
+		w.want(directory.HoldNewAccount, renumbered)
 		done := c.Tenant.SubmitConsoleForm(c.Browser, "/console/acme/sign-in",
 			regiontest.DefaultFormValues(t, question, "reset-links"))
 		regiontest.WantTexts(t, done.Body, "The accounts of 2 users were unlinked.")
@@ -295,7 +295,7 @@ func TestLinkCheck_repairKeepsTheWrongAccountFromTheUser(t *testing.T) {
 	w.want(ann, bob)
 	w.wantSuspects(map[string]string{ann: "unknown_address"})
 	w.Call("DELETE", "/users/"+ann+"/links", "", nil)
-	w.want(oidc.ReasonAmbiguousUser, bob)
+	w.want(directory.HoldConflictingNames, bob)
 	w.want(ann, idpAccount{id: "77", email: "ann@acme.example"})
 }
 
@@ -322,4 +322,102 @@ func TestLinkCheck_deactivatesAUserWhoWasCreatedForALeaver(t *testing.T) {
 		suspects.Links[0].Repair != want {
 		t.Errorf("the suspect links are %+v, want the repair %q", suspects.Links, want)
 	}
+}
+
+// onlySuspect returns the only link that link check lists.
+func (w *workforce) onlySuspect() api.SuspectLink {
+	w.T.Helper()
+	var suspects api.SuspectLinks
+	if w.Call("GET", "/suspect-links", "", &suspects); len(suspects.Links) != 1 {
+		w.T.Fatalf("the suspect links are %+v, want one", suspects.Links)
+	}
+	return suspects.Links[0]
+}
+
+func TestLinkCheck_predictsTheNextSignIn(t *testing.T) {
+	t.Parallel()
+	account := idpAccount{nameID: "ann@acme.example"}
+	for name, test := range map[string]struct {
+		change       func(w *workforce, ann string) (result any)
+		reason, next string
+	}{
+		"the name is given up": {func(w *workforce, ann string) any {
+			w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
+			return directory.HoldChangedNames
+		}, "former_name", "held"},
+		"the name becomes an alias": {func(w *workforce, ann string) any {
+			w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example", account.nameID)
+			return directory.HoldChangedNames
+		}, "held", "held"},
+		"the name goes to another user": {func(w *workforce, ann string) any {
+			w.PutSCIMUser(ann, true, "e1", "ann.roe@acme.example")
+			return w.PutSCIMUser("", true, "e2", account.nameID)
+		}, "other_users_name", "other_user"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkforce(t, true)
+			ann := w.PutSCIMUser("", true, "e1", account.nameID)
+			w.want(ann, account)
+			w.wantSuspects(nil)
+			result := test.change(w, ann)
+			got := w.onlySuspect()
+			listsHolds := got.Repair == "domicile hold list acme --cause changed_names"
+			if got.User != ann || got.Reason != test.reason || got.NextSignIn != test.next || listsHolds != (test.reason == "held") {
+				t.Errorf("the finding is %+v", got)
+			}
+			if w.want(result, account); test.next == "held" {
+				w.wantAfterAnswer(directory.HoldChangedNames, ann, account)
+			}
+			w.wantSuspects(nil)
+		})
+	}
+}
+
+func TestLinkCheck_listsAJustInTimeDuplicateOfASCIMUser(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*workforce, string){
+		"active": nil, "deactivated": (*workforce).deactivate, "deleted": (*workforce).deleteUser,
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, account := newWorkforce(t, true), idpAccount{nameID: "ann@acme.example"}
+			duplicate := w.wantNewUser(account)
+			w.provision("bob", "", "bob@acme.example", account.nameID) // An alias makes no duplicate.
+			w.wantSuspects(nil)
+			original := w.provision("alee@acme.example", "", account.nameID)
+			repair := "domicile link create acme " + original + " --from " + duplicate + " --connection " + w.Connection.ID + " --delete-duplicate"
+			if remove != nil {
+				remove(w, original)
+				repair = "domicile user update acme " + duplicate + " --active false"
+			}
+			if got := w.onlySuspect(); got.User != duplicate || got.OtherUser != original || got.Reason != "duplicate" || got.Repair != repair {
+				t.Errorf("the finding is %+v, want the repair %q", got, repair)
+			}
+			if remove != nil {
+				w.Call("PATCH", "/users/"+duplicate, `{"active":false}`, nil)
+			} else {
+				w.Call("POST", "/users/"+original+"/links", `{"from_user":"`+duplicate+`","delete_duplicate":true}`, nil)
+				w.want(original, account)
+			}
+			w.wantSuspects(nil)
+		})
+	}
+}
+
+func TestAccountPage_showsTheReferenceThatMovesAnAccountToAnOwner(t *testing.T) {
+	t.Parallel()
+	w, renamed := newWorkforce(t, true), idpAccount{nameID: "ann.roe@acme.example"}
+	ann := w.wantNewUser(idpAccount{nameID: "ann@acme.example"})
+	w.makeOwner(ann)
+	duplicate, b := w.wantNewUser(renamed), w.NewBrowser()
+	w.AnswerSAML(b, w.StartSAML(b), renamed.fillResponse)
+	move := func(reference string) int {
+		return w.Do(regiontest.AdminRequest{
+			Method: "POST", Path: w.Path + "/users/" + ann + "/links",
+			Body: `{"from_user":"` + duplicate + `","delete_duplicate":true,"reference":"` + reference + `"}`,
+		}).Status
+	}
+	if move("0000-0000") < 400 || move(regiontest.HoldReference(w.Get(b, "/account"))) >= 400 {
+		t.Error("the move does not depend on the reference on the account page")
+	}
+	w.want(ann, renamed)
 }

@@ -234,7 +234,7 @@ func TestSwitchTest_listsAUserWhoseAccountHasAnotherAddress(t *testing.T) {
 	w.want(ivy, idpAccount{id: "id-ivy", email: "ivy.lee@acme.example"})
 	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
 	s := w.requestSwitch(w.openAsOwner(w.wantNewUser(account), account), "")
-	regiontest.WantTexts(t, unmatchedSection(s.test(account), "Would be rejected"), "ivy@acme.example")
+	regiontest.WantTexts(t, unmatchedSection(s.test(account), "Would wait for an owner"), "ivy@acme.example")
 }
 
 func TestSwitchTest_needsAnExistingUserIfTheTesterHasNone(t *testing.T) {
@@ -334,4 +334,34 @@ func TestSwitchTest_listsDeletedUsersWhoCouldComeBack(t *testing.T) {
 		regiontest.WantTexts(t, page, "Sign-in works", "1 other user may not be matched", "!eve@")
 		regiontest.WantTexts(t, unmatchedSection(page, "Email address not confirmed"), "ann@acme.example", "Deleted", "Remove their access")
 	})
+}
+
+func TestSwitchTest_showsThatAClientHasNewIDsOnlyWithTheTestersOwnAccount(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.wantNewUser(idpAccount{id: "id-ann", email: "ann@acme.example"})
+	account := idpAccount{id: "id-bob", email: "bob@acme.example"}
+	s := w.requestChange(w.openAsOwner(w.wantNewUser(account), account), `"client_id":"second","client_secret":"secret"`)
+	newAnn, newBob := idpAccount{id: "new-ann", email: "ann@acme.example"}, idpAccount{id: "new-bob", email: account.email}
+	wantNothingStored := func(page string) {
+		t.Helper()
+		regiontest.WantTexts(t, page, "Sign-in does not work yet")
+		if o := w.State(); len(o.IdentityFacts().ClientsWithNewIDs) > 0 || o.HoldCount() > 0 || !s.hasWarning() {
+			t.Errorf("a failed test has stored %+v and %d holds", o.IdentityFacts(), o.HoldCount())
+		}
+	}
+	wantNothingStored(s.test(newAnn))
+	owner := s.browser
+	s.browser = w.tenant.OpenAsOperator()
+	wantNothingStored(s.test(newBob))
+
+	s.browser = owner
+	regiontest.WantTexts(t, s.test(account), "Sign-in works")
+	if facts := w.State().IdentityFacts(); len(facts.ClientsWithNewIDs) > 0 {
+		t.Errorf("a test with an unchanged ID has stored %+v", facts)
+	}
+	regiontest.WantTexts(t, s.test(newBob), "Sign-in works", "You keep your user", "!may not be matched")
+	s.wantTested(true)
+	w.useClient("second")
+	w.want(ann, newAnn)
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -104,6 +105,9 @@ func (e *Env) WantRefusal(b *oidctest.Browser, a Reply, want oidc.Reason) {
 		e.T.Errorf("reason %q, want %q (status %d)", got, want, a.Status)
 	}
 	reference, _ := line["reference"].(string)
+	if want == oidc.ReasonHeld {
+		reference = HoldReference(a)
+	}
 	if reference == "" || !IsSignInRetryRedirect(a) && (a.Status < 400 || !strings.Contains(a.Body, reference)) {
 		e.T.Errorf("status %d, and the page does not show reference %q:\n%s", a.Status, reference, a.Body)
 	}
@@ -162,3 +166,8 @@ func (e *Env) WantSignedIn(b *oidctest.Browser, want bool) {
 	}
 	e.ActiveNode.Store(0)
 }
+
+var holdReferencePattern = regexp.MustCompile(`\b[0-9A-Z]{4}-[0-9A-Z]{4}\b`)
+
+// HoldReference returns the reference of an account or a held sign-in that a page shows, or "".
+func HoldReference(page Reply) string { return holdReferencePattern.FindString(MainText(page)) }

@@ -154,12 +154,12 @@ func TestAttack76_nameIDCannotTakeOverAnotherUser(t *testing.T) {
 		nameID string
 		reason oidc.Reason
 	}{
-		"foreign domain":  {"guest@other.example", oidc.ReasonNewcomerDomain},
+		"foreign domain":  {"guest@other.example", oidc.ReasonHeld},
 		"root user":       {"root@acme.example", oidc.ReasonNewcomerReserved},
-		"alias":           {"sales@acme.example", oidc.ReasonLinkConflict},
-		"second account":  {"b.strasse@acme.example", oidc.ReasonLinkConflict},
-		"look-alike":      {"b.straße@acme.example", oidc.ReasonLinkConflict},
-		"invisible space": {"boss@acme.example\u00a0", oidc.ReasonLinkConflict},
+		"alias":           {"sales@acme.example", oidc.ReasonHeld},
+		"second account":  {"b.strasse@acme.example", oidc.ReasonHeld},
+		"look-alike":      {"b.straße@acme.example", oidc.ReasonHeld},
+		"invisible space": {"boss@acme.example\u00a0", oidc.ReasonHeld},
 	} {
 		run(o, name, func(*testing.T) {
 			session := wantSignInAs(o, victim, "boss@acme.example")

@@ -41,13 +41,11 @@ func TestSAML_linksFollowRenamesAndReassignments(t *testing.T) {
 			wantSignInAs(o, string(oidc.ReasonInactive), "dan@acme.example")
 			wantSignInAs(o, o.PutSCIMUser("", true, "dan@acme.example"), "dan@acme.example")
 		},
-		"address goes to someone whom SCIM does not know": func(t *testing.T) {
+		"address goes to someone whom SCIM does not know": func(*testing.T) {
 			user := o.PutSCIMUser("", true, "eli@acme.example")
 			wantSignInAs(o, user, "eli@acme.example")
 			o.PutSCIMUser(user, true, "eli.new@acme.example")
-			if b, got := signInAs(o, "eli@acme.example"); got == user || o.SessionUserID(b) == "" {
-				t.Errorf("the new holder got %s, want a new user", got)
-			}
+			wantSignInAs(o, string(oidc.ReasonHeld), "eli@acme.example")
 			wantSignInAs(o, user, "eli.new@acme.example")
 		},
 		"user name goes to someone else": func(*testing.T) {
@@ -61,7 +59,7 @@ func TestSAML_linksFollowRenamesAndReassignments(t *testing.T) {
 			user := o.PutSCIMUser("", true, "lou@acme.example", "lou@acme.example")
 			wantSignInAs(o, user, "1001", "email", "lou@acme.example")
 			o.PutSCIMUser("", true, "1001")
-			wantSignInAs(o, user, "1001", "email", "lou@acme.example")
+			wantSignInAs(o, string(oidc.ReasonHeld), "1001", "email", "lou@acme.example")
 		},
 		"user name changes": func(*testing.T) {
 			user := o.PutSCIMUser("", true, "gus")
@@ -77,8 +75,8 @@ func TestSAML_linksFollowRenamesAndReassignments(t *testing.T) {
 		},
 		"permanent ID decides": func(*testing.T) {
 			_, user := signInAs(o, "ida@acme.example", samlObjectID, "1")
-			wantSignInAs(o, string(oidc.ReasonLinkConflict), "ida@acme.example", samlObjectID, "2")
-			wantSignInAs(o, string(oidc.ReasonIdentifierChanged), "ida@acme.example")
+			wantSignInAs(o, string(oidc.ReasonHeld), "ida@acme.example", samlObjectID, "2")
+			wantSignInAs(o, string(oidc.ReasonHeld), "ida@acme.example")
 			wantSignInAs(o, user, "ida.new@acme.example", samlObjectID, "1")
 		},
 		"permanent ID is added later": func(*testing.T) {
@@ -110,10 +108,12 @@ func TestSAML_addressCountsOnlyInTheConnectionsDomains(t *testing.T) {
 	o := (&regiontest.AdminEnv{Env: regiontest.NewEnv(t, false)}).AddSAMLOrg("acme")
 	o.Call("PATCH", "", `{"domains":["acme.example","sister.example"]}`, nil)
 	o.Connect(`"domains":["acme.example"]`)
-	for _, address := range []string{"sue@sister.example", "sue@other.example", "sue@sub.acme.example"} {
+	for address, want := range map[string]oidc.Reason{
+		"sue@sister.example": oidc.ReasonNewcomerDomain, "sue@other.example": oidc.ReasonHeld, "sue@sub.acme.example": oidc.ReasonHeld,
+	} {
 		o.PutSCIMUser("", true, address, address)
-		wantSignInAs(o, string(oidc.ReasonNewcomerDomain), address)
-		wantSignInAs(o, string(oidc.ReasonNewcomerDomain), "opaque", "email", address, samlUPN, address)
+		wantSignInAs(o, string(want), address)
+		wantSignInAs(o, string(want), "opaque", "email", address, samlUPN, address)
 	}
 	user := o.PutSCIMUser("", true, "ada@acme.example", "ada@acme.example")
 	wantSignInAs(o, user, "ada@corp.example", "email", "ada@acme.example")
@@ -125,8 +125,25 @@ func TestSAML_userNameInAnotherCaseKeepsItsLink(t *testing.T) {
 	first, user := signInAs(o, "JDoe", "email", "jo@acme.example")
 	wantSignInAs(o, user, "jdoe", "email", "jo@acme.example")
 	o.WantSignedIn(first, true)
-	wantSignInAs(o, string(oidc.ReasonLinkConflict), "jdoe2", "email", "jo@acme.example")
+	wantSignInAs(o, string(oidc.ReasonHeld), "jdoe2", "email", "jo@acme.example")
 	if b, got := signInAs(o, "JDOE", "email", "jay@acme.example"); got == user || o.SessionUserID(b) == "" {
 		t.Errorf("an account with another address got %s, want a new user", got)
 	}
+}
+
+func TestSAML_displayNameInTheNameClaimIsNoLogin(t *testing.T) {
+	t.Parallel()
+	const nameClaim = "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/name"
+	o := regiontest.NewSAMLOrg(t, `"just_in_time":false`)
+	boss := o.PutSCIMUser("", true, "boss@acme.example")
+	wantSignInAs(o, string(oidc.ReasonNotProvisioned), "eve@acme.example", nameClaim, "boss@acme.example")
+	wantSignInAs(o, boss, "boss@acme.example")
+}
+
+func TestSAML_idAttributeMayRepeatItsValue(t *testing.T) {
+	t.Parallel()
+	o := regiontest.NewSAMLOrg(t, `"saml":{"attributes":{"id":"uid"}}`)
+	user := o.PutSCIMUser("", true, "ann@acme.example", "ann@acme.example")
+	wantSignInAs(o, user, "ann@acme.example", "uid", "u7", "uid", "u7")
+	wantSignInAs(o, string(oidc.ReasonSAMLIDAttribute), "ann@acme.example", "uid", "u7", "uid", "u8")
 }

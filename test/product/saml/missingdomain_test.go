@@ -17,7 +17,7 @@ func refuseProvisionedUser(c *regiontest.SAMLConsole, address string) string {
 	c.T.Helper()
 	id := c.PutSCIMUser("", true, address, address)
 	c.Respond(func(r *samltest.Response) { r.NameID = address })
-	if row := c.TrySignIn(); row.Exact != "not_provisioned" {
+	if row := c.TrySignIn(); row.Reason != "not_provisioned" {
 		c.T.Fatalf("the sign-in ended with %+v", row)
 	}
 	return "/people/" + id
@@ -41,7 +41,7 @@ func TestRefusal_offersMissingDomainThroughVerificationAndReview(t *testing.T) {
 		regiontest.WantMainText(t, page, lacksSubdomain, "Add uk.acme.example", "!Assign the user")
 	}
 	regiontest.WantMainText(t, c.Follow(c.NewBrowser(), c.Connection.InitiateURI),
-		"You don’t have access", "!does not include the domain")
+		"must confirm your account", "!does not include the domain")
 
 	regiontest.WantMainText(t, c.FillIn(findOffer(t, c.Open(user)), "create"), "Not verified yet: uk.acme.example")
 	if request := c.PendingRequest(); request.State != "draft" || len(request.Domains) != 2 || request.Domains[1].State != "pending" {
@@ -76,7 +76,6 @@ func TestRefusal_offersNoDomainThatCannotBeAdded(t *testing.T) {
 	t.Parallel()
 	c := regiontest.OpenSAMLConsole(regiontest.NewSAMLOrg(t, `"just_in_time":false,"domains":["acme.example"]`))
 	c.Tenant.AddSecondConnection("sub.example")
-	for _, address := range []string{"una@gmail.com", "sue@sub.example"} {
-		c.Want(refuseProvisionedUser(c, address), "No one in your organization matches", "!add_domain")
-	}
+	c.Want(refuseProvisionedUser(c, "una@gmail.com"), "/held-sign-ins", "!add_domain")
+	c.Want(refuseProvisionedUser(c, "sue@sub.example"), "No one in your organization matches", "!add_domain")
 }

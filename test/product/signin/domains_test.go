@@ -56,7 +56,7 @@ func TestSignIn_selectsConnectionByDomain(t *testing.T) {
 	}{
 		{"guest@acme.example", nil, oidc.ReasonNewcomerDomain},
 		{"nobody@acme.example", nil, oidc.ReasonNewcomerDomain},
-		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonNewcomerTaken},
+		{"carol@sub.example", map[string]any{"preferred_username": "alice@acme.example"}, oidc.ReasonForeignUser},
 	} {
 		sub.AddIdPUser("sub-of-"+test.email, test.email, test.claims)
 		b := e.NewBrowser()
