@@ -23,7 +23,7 @@ func expandPath(f *regiontest.OrgFixture, pattern string) string {
 // sampleBodies maps operation IDs to request bodies. Each body would change something if the request were accepted.
 // Operations that are not listed get an empty JSON object.
 var sampleBodies = map[string]string{
-	"pinAlgorithm": `{"algorithm":""}`,
+	"pinAlgorithm": `{"algorithm":""}`, "resolveHold": `{"answer":"refuse","version":1}`,
 	"rotateSecret": `{"client_secret":"stolen"}`, "editConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`,
 	"createConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`, "claimDomain": `{"name":"more.example"}`,
 	"inviteUser": `{"email":"x@evil.example"}`, "createToken": `{"name":"x"}`, "createClient": `{"name":"x"}`,

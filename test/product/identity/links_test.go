@@ -257,9 +257,10 @@ func TestLinkCheck_findsWrongOpenIDConnectLinks(t *testing.T) {
 func TestLinkCheck_acceptsOrdinaryLinks(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		subject := func(value string) string { return map[bool]string{true: "name:"}[w.isSAML] + value }
-		// Entra ID sends a nickname as externalId, which can be another user's short NameID.
-		w.linkAsOldRelease(w.provision("john@acme.example", "jsmith", "john@acme.example"), subject("john"))
-		w.linkAsOldRelease(w.provision("jsmith", "jane", "jane@acme.example"), subject("jsmith"))
+		if w.isSAML { // Entra ID sends a nickname as externalId, which can be another user's short NameID.
+			w.linkAsOldRelease(w.provision("john@acme.example", "jsmith", "john@acme.example"), subject("john"))
+			w.linkAsOldRelease(w.provision("jsmith", "jane", "jane@acme.example"), subject("jsmith"))
+		}
 		// An alias that nobody else has or had, a private address, and a rename after the last sign-in.
 		w.want(w.provision("al", "al", "al@acme.example", "alias@acme.example"), idpAccount{
 			id: "id-al", email: "alias@acme.example",

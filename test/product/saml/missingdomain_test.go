@@ -76,6 +76,7 @@ func TestRefusal_offersNoDomainThatCannotBeAdded(t *testing.T) {
 	t.Parallel()
 	c := regiontest.OpenSAMLConsole(regiontest.NewSAMLOrg(t, `"just_in_time":false,"domains":["acme.example"]`))
 	c.Tenant.AddSecondConnection("sub.example")
-	c.Want(refuseProvisionedUser(c, "una@gmail.com"), "/held-sign-ins", "!add_domain")
-	c.Want(refuseProvisionedUser(c, "sue@sub.example"), "No one in your organization matches", "!add_domain")
+	for _, address := range []string{"una@gmail.com", "sue@sub.example"} {
+		c.Want(refuseProvisionedUser(c, address), "A held sign-in may belong to this user", "!add_domain")
+	}
 }

@@ -24,6 +24,7 @@ const annsAddress = "ann@acme.example"
 
 // holdEnv is an organization in which Ann has signed in, and a second account has since got her address.
 type holdEnv struct {
+	*regiontest.Env
 	*regiontest.Tenant
 	ann    directory.ResourceID
 	writes atomic.Int64 // number of HoldSignIn commands
@@ -32,7 +33,7 @@ type holdEnv struct {
 func newHoldEnv(t *testing.T, level uint64) *holdEnv {
 	t.Helper()
 	e := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, level), false)
-	env := &holdEnv{Tenant: e.AddTenant("acme", "acme.example")}
+	env := &holdEnv{Env: e, Tenant: e.AddTenant("acme", "acme.example")}
 	env.ann = env.AddProvisionedUser("sub-ann", annsAddress)
 	signInWithNewBrowser(env.Tenant, annsAddress)
 	env.Provider.RemoveUser("sub-ann")
@@ -78,7 +79,9 @@ func (env *holdEnv) answer(answer string) {
 // wantLogged checks the reason, the exact reason and the rule of the newest entry in the sign-in log, and returns it.
 func (env *holdEnv) wantLogged(reason, exact, rule string) api.SignInRow {
 	env.T.Helper()
-	(&regiontest.SAMLOrg{AdminEnv: &regiontest.AdminEnv{Env: env.Env}}).FlushRefusals()
+	for _, node := range env.Nodes {
+		node.Services().SignIn.Flush(env.T.Context())
+	}
 	row := regiontest.MustRunAsOwner(env.Tenant, api.Do.ListSignIns, api.SignInQuery{}, "").Rows[0]
 	if row.Reason != reason || row.Exact != exact || row.Rule != rule {
 		env.T.Errorf("the sign-in log has %+v, want %q, %q and the rule %q", row, reason, exact, rule)
@@ -100,6 +103,7 @@ func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 	b := env.NewBrowser()
 	german := env.Env.Do(b, http.MethodGet, env.ObtainCallbackURL(b, annsAddress, "/"), nil, "Accept-Language", "de")
 	regiontest.WantTexts(t, german.Body, "Ein Administrator muss Ihr Konto bestätigen", reference)
+	env.wantLogged("link_conflict", "held", "held")
 
 	env.answer("same_person")
 	authURL, _ := env.StartSignIn(b, url.Values{"connection": regiontest.ExtractHiddenFields(page.Body)["connection"][:1]})
@@ -246,7 +250,8 @@ func TestUnconfirmedUser_isHeldWithTheUsersReference(t *testing.T) {
 
 func TestBlock_appliesToAJustInTimeUserWithTheSameID(t *testing.T) {
 	t.Parallel()
-	env := &holdEnv{Tenant: regiontest.NewEnv(t, false).AddTenant("acme", "acme.example")}
+	e := regiontest.NewEnv(t, false)
+	env := &holdEnv{Env: e, Tenant: e.AddTenant("acme", "acme.example")}
 	env.Settings.JustInTime = true
 	env.PutConnection(true)
 	env.AddIdPUser("sub-ann", annsAddress, nil)
