@@ -149,7 +149,9 @@ func answerDifferentPerson(req *Request) (Result, error) {
 		answer.Set("holder_email", address)
 	}
 	return answerHold(req, answer, "Your answer was saved.", func(hold holdView, out *api.HoldAnswered) confirmPrompt {
-		prompt := confirmPrompt{Title: "Is %s a different person?", TitleArg: hold.Label(), Button: "Different person", Text: hold.DifferentPersonText()}
+		prompt := confirmPrompt{
+			Title: "Is %s a different person?", TitleArg: hold.Label(), Button: "Different person", Text: hold.DifferentPersonText(),
+		}
 		if out.Renamed != "" {
 			name := req.findUserName(hold, out.Renamed)
 			prompt.Effects = append(prompt.Effects, req.Language.Text("The user %s gets the address %s, and is signed out.", name, address))

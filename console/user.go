@@ -141,7 +141,8 @@ func showPerson(req *Request) (any, error) {
 func (p *personData) loadQuestions(req *Request, holds []holdView) error {
 	p.Questions = slices.DeleteFunc(slices.Clone(holds), func(h holdView) bool { return h.findCandidate(p.ID) == nil })
 	p.Questions = newestQuestions(p.Questions)
-	if !p.Unconfirmed || p.Deleted != nil || !api.Do.GetHold.Allows(req.Caller) {
+	isBack := p.Unconfirmed && p.IsActiveAtSource() && p.Deleted == nil
+	if !isBack || !api.Do.GetHold.Allows(req.Caller) {
 		return nil
 	}
 	own, err := runOp(req, api.Do.GetHold, api.None{}, p.ID)

@@ -92,6 +92,7 @@ var templateFuncs = map[string]any{
 	"sentence": ToSentence,
 	"iso":      func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
 	"bytes":    formatBytes,
+	"istrue":   func(b *bool) bool { return b != nil && *b },
 	"past":     func(t time.Time) bool { return time.Now().After(t) },
 	// lines formats a list for a textarea, with one item per line.
 	"lines": func(lines []string) string { return strings.Join(lines, "\n") },

@@ -139,6 +139,7 @@ func TestHeldSignIn_showsBothPeopleWhereverOwnerLooks(t *testing.T) {
 	c.Want("", "1 held sign-in waits for your answer.", link)
 	c.Want("/held-sign-ins", "Another account with the same name", "Andre Novak", "Ann Lee", link)
 	c.Want("/sign-ins", link)
+	c.Want("/sign-ins?reference=ABCD-1234", "belongs to a held sign-in")
 	c.wantText("/sign-ins", "Andre Novak", "id-of-andre", "May belong to: Ann Lee", "Rule: held", "Rule: newcomer", "!could not sign in")
 	c.Want("/people/"+ann, link)
 	c.wantText("/people/"+ann, "A held sign-in may belong to this user", "Received: Andre Novak", "id-of-andre",
@@ -149,6 +150,13 @@ func TestHeldSignIn_showsBothPeopleWhereverOwnerLooks(t *testing.T) {
 
 	german := c.Env.Do(c.Browser, http.MethodGet, "/console/acme"+question, nil, "Accept-Language", "de")
 	regiontest.WantMainText(t, german, "Wer ist ann@acme.example?", "weicht ab", "!person")
+}
+
+func TestSignInLog_showsNoRuleIfNoneWasAsked(t *testing.T) {
+	t.Parallel()
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	logRefusals(f, "provider_down", 1)
+	regiontest.WantMainText(t, f.OpenPage("/sign-ins"), "could not be reached", "!Rule:")
 }
 
 func TestHeldSignIn_namesEveryCandidate(t *testing.T) {
@@ -302,6 +310,15 @@ func TestChangedExternalID_explainsAndAppliesEachAnswer(t *testing.T) {
 	}
 }
 
+func TestLeaverWithNewExternalID_isShownAsDeactivated(t *testing.T) {
+	c := newCompany(t, "")
+	ann := c.provision("", true, "E1", "Ann Lee")
+	c.provision(ann, false, "E1", "Ann Lee")
+	c.provision(ann, false, "E2", "Ann Lee")
+	c.wantText("/people", "!Waiting for an answer")
+	c.wantText("/people/"+ann, "Status Deactivated", "!came back")
+}
+
 func TestPossibleDuplicate_isDeletedWhenItsAccountMoves(t *testing.T) {
 	c := newCompany(t, "")
 	ann, renamed := c.provision("", true, "E1", "Ann Lee"), account{email: "ann.roe@acme.example", name: "Ann Roe"}
@@ -367,7 +384,7 @@ func TestHeldSignIns_arePagedAndReportTheLimit(t *testing.T) {
 	list := f.OpenPage("/held-sign-ins")
 	_, next, _ := strings.Cut(list.Body, `<p class="next"><a class="button" href="/console/acme`)
 	next, _, _ = strings.Cut(strings.ReplaceAll(next, "&amp;", "&"), `"`)
-	if second := f.OpenPage(next); !strings.Contains(second.Body, "Show all causes") || strings.Count(second.Body, "Compare and answer") != 25 {
+	if second := f.OpenPage(next); !strings.Contains(second.Body, "Show all causes") || strings.Count(second.Body, ">Answer</a>") != 25 {
 		t.Errorf("the second page, at %q, is\n%s", next, regiontest.MainText(second))
 	}
 	if got := strings.Count(f.OpenPage("/people/"+f.Params["user"]).Body, "Compare and answer"); got != 3 {
