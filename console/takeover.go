@@ -37,7 +37,7 @@ func (l *attentionList) checkTakeover() error {
 		return err
 	}
 	takeover, err := previewTakeover(req)
-	if kind := directory.KindOf(err); kind == directory.KindConflict || kind == directory.KindUnavailable {
+	if kind := directory.KindOf(err); kind == directory.KindMoved || kind == directory.KindUnavailable {
 		return nil // The organization accepts no change now, as during a move. Its overview is still needed.
 	}
 	if takeover.Count > 0 && !takeover.Allowed {
