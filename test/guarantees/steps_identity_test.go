@@ -179,10 +179,39 @@ func (sc *stepContext) replaceEmployee() {
 	sc.maybeSignIn(p)
 }
 
+// passOnNames renames a person, and gives the old names to a new hire, who signs in first. Often the connection has no permanent IDs.
+func (sc *stepContext) passOnNames() {
+	p := sc.pickPerson()
+	connections := sc.now.connectionsFor(p.mailbox.domain)
+	if len(connections) == 1 && sc.mayUseSAML(connections[0]) && sc.randomBool(50) {
+		sc.useSAMLByName(p.mailbox.domain, pick(sc, (*person).email, (*person).loginName))
+	}
+	user := sc.now.findResource("user", sc.newSubstep().signIn(p))
+	address, login := p.mailbox, p.login
+	if user == nil || len(sc.employees()) > 6 { // Later renames need a free address.
+		return
+	}
+	p.mailbox = sc.pickFreeMailbox(address.domain)
+	sc.assignLogin(p, p.mailbox.handle)
+	if sc.randomBool(75) {
+		sc.updateUser(user)
+	}
+	hire := sc.newPerson(address)
+	sc.assignLogin(hire, login)
+	sc.note("%v is now %s, %s, and %v was hired as %s, %s", p, p.email(), p.loginName(), hire, hire.email(), hire.loginName())
+	sc.signInAndAnswer(hire)
+	sc.maybeSignIn(p)
+	if sc.randomBool(70) {
+		hire.employed = false
+		sc.note("%v has left", hire)
+	}
+}
+
 // identitySteps lists the steps in which names and accounts change at the identity provider.
 var identitySteps = []stepKind{
 	{8, (*stepContext).rename},
 	{3, (*stepContext).addAlias},
+	{2, (*stepContext).passOnNames},
 	{5, (*stepContext).replaceEmployee},
 	{2, func(sc *stepContext) {
 		p := sc.pickPerson()
