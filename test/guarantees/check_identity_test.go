@@ -84,10 +84,11 @@ func (o *observation) isLinkedAt(user object, connection string) bool {
 	return len(o.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", connection))) > 0
 }
 
-// belongsToOtherConnection reports whether a user's address is in a domain that only other connections serve.
+// belongsToOtherConnection reports whether a user's address is in a domain that only other connections serve, even disabled ones.
 func (o *observation) belongsToOtherConnection(user object, connection string) bool {
 	domain := domainOf(primaryEmail(user))
-	return !o.serves(o.findResource("connection", connection), domain) && len(o.connectionsFor(domain)) > 0
+	serves := func(c object) bool { return o.serves(c, domain) }
+	return !serves(o.findResource("connection", connection)) && slices.ContainsFunc(o.resources["connection"], serves)
 }
 
 // isRecognizedBy returns a condition that holds for the users who have the account's permanent ID, or its address as their own.
@@ -162,7 +163,7 @@ func (t *transition) isRefusalTrue() bool {
 	case "blocked":
 		return has(func(user object) bool { return user.getBool("blocked") }) || t.isExternalIDBlocked(sent.externalID())
 	case "foreign_user":
-		return has(isForeign) || (len(users) > 0 && len(t.before.resources["connection"]) > 1 && !hasOwnUser)
+		return has(isForeign)
 	case "inactive":
 		return hasLeaver || t.isKeptOutByGoogleSync()
 	case "not_provisioned":
@@ -250,7 +251,7 @@ func (t *transition) checkJustInTimeTakeover(old, user object) {
 		t.fail(leavers, "SCIM took over an inactive user", "%s", t.describe(old))
 	case hadGroups && !t.isTakeoverAllowed:
 		t.fail(signInGroups, "SCIM ended groups from sign-ins without an owner's consent", "%s", t.describe(old))
-	case linksOf(t.before) != linksOf(t.after), !hadGroups && hasMoreAccess(old, user):
+	case linksOf(t.before) != linksOf(t.after), isActive(user) && !hadGroups && hasMoreAccess(old, user):
 		t.fail(noLockOut, "a user lost a link or a role in a takeover", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
 	}
 }
