@@ -17,7 +17,7 @@ const (
 
 // applyNewcomer creates a user for an account that points to nobody, or refuses it if the connection creates no users.
 func (m *matcher) applyNewcomer() *verdict {
-	if len(m.namedUsers())+len(m.findOutsiders()) > 0 {
+	if len(m.namedUsers())+len(m.findOutsiders())+len(m.findRestoredUsers()) > 0 {
 		return nil
 	}
 	if !m.connection.JustInTime {

@@ -210,3 +210,21 @@ func TestBlockedUser_getsNoNewUserAtAnotherConnection(t *testing.T) {
 		sc.expectOutcome(dan, "foreign_user")
 	})
 }
+
+// Dan's user is deleted by mistake, and restored. His account has a new address by then, so only its ID points to the user.
+func TestRestoredUser_isAskedAboutIfOnlyTheIDPointsToThem(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		connection := sc.now.connectionsFor(dan.mailbox.domain)[0]
+		body := connectionBody(connection)
+		body["just_in_time"], body["groups"] = false, connection["groups"]
+		sc.mustRun(do.ReplaceConnection.Spec, body, connection.id())
+		user := sc.newSubstep().signIn(dan)
+		sc.mustRun(do.DeleteUser.Spec, nil, user)
+		sc.mustRun(do.RestoreUser.Spec, nil, user)
+		dan.mailbox.handle = sc.handles[7]
+		sc.newSubstep().answerTruthfully(sc.expectOutcome(dan, "held").hold)
+		sc.expectOutcome(dan, user)
+	})
+}
