@@ -63,7 +63,7 @@ func TestPreviewSignIn_matchesSignInRules(t *testing.T) {
 		"the main connection has no domains":    {nil, sub, "main", []string{"contractor", "linked", "new"}},
 		"the second connection is the fallback": {main, nil, "main", []string{"contractor", "linked", "new"}},
 		"the second connection":                 {main, sub, "second", []string{"guest", "subsidiary"}},
-		"both connections cover all domains":    {nil, nil, "main", []string{"contractor", "linked"}},
+		"both connections cover all domains":    {nil, nil, "main", []string{"contractor"}}, // a link at a disabled connection is no obstacle
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t)

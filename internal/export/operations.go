@@ -11,13 +11,17 @@ import (
 // skipped lists the read operations that are skipped when an organization is exported. It maps each operation
 // ID to the reason for skipping it.
 var skipped = map[string]string{
-	api.Do.ExportAudit.ID:        "the entries are in audit.json",
-	api.Do.GetUser.ID:            "the data is in users.json",
-	api.Do.GetSnapshot.ID:        "the user data is in users.json and groups.json",
-	api.Do.ListUserLinks.ID:      "the links are in links.json",
-	api.Do.ListUserAttributes.ID: "the attributes are in scim-users.json",
-	api.Do.ExplainUserAccess.ID:  "the data can be derived from users.json and access.json",
-	api.Do.GetEventSource.ID:     "describes the event feed and returns no stored data",
+	api.Do.ExportAudit.ID:   "the entries are in audit.json",
+	api.Do.GetUser.ID:       "the data is in users.json",
+	api.Do.GetSnapshot.ID:   "the user data is in users.json and groups.json",
+	api.Do.ListUserLinks.ID: "the links are in links.json",
+
+	api.Do.ListHolds.ID:           "a held sign-in is a question, which the next attempt asks again",
+	api.Do.GetHold.ID:             "a held sign-in is a question, which the next attempt asks again",
+	api.Do.ListRefusedAccounts.ID: "serves only to recognize accounts in this region, by a hash",
+	api.Do.ListUserAttributes.ID:  "the attributes are in scim-users.json",
+	api.Do.ExplainUserAccess.ID:   "the data can be derived from users.json and access.json",
+	api.Do.GetEventSource.ID:      "describes the event feed and returns no stored data",
 
 	api.Do.ListOrganizationKeyDescendants.ID: "the data is in keys.json and setup-links.json",
 	api.Do.ListMachineAPIs.ID:                "describes the region's APIs and returns none of the organization's data",

@@ -34,6 +34,7 @@ var resources = map[string]struct{ title, commands string }{
 	"Directory sync":      {"Directory sync", "directory-sync, google"},
 	"Domains":             {"Domains", "domain"},
 	"Events":              {"Events", "events tail, mirror"},
+	"Held sign-ins":       {"Held sign-ins and blocks", "hold, link create, user block"},
 	"Imports":             {"Imports", "import"},
 	"Keys":                {"API keys and setup links", "key, setup-link, console"},
 	"Links":               {"Linked accounts", "link"},

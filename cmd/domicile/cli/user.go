@@ -31,7 +31,7 @@ func newUserCommand() *cobra.Command {
 			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
 		newShowCommand(res, "reinvite", do.SendInvitation, ""),
 		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s.", "domicile user delete acme ada@acme.example"),
-		newShowCommand(res, "block", do.BlockUser, "End a user's access, whatever the identity provider says", "domicile user block acme ada@acme.example"),
+		newShowCommand(res, "block", do.BlockUser, "Block a user, whatever the identity provider says", "domicile user block acme ada@acme.example"),
 		newShowCommand(res, "unblock", do.UnblockUser, ""),
 		newAllowTakeoverCommand(t), newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
