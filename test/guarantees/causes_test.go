@@ -33,7 +33,11 @@ func formatExcuses(counts map[cause]int) string {
 // explainWrongUser returns the cause for which the sign-in could end as another person's user, or "".
 func (t *transition) explainWrongUser(user object) cause {
 	sent := t.signIn.sent
-	identified := t.before.filterUsers(t.isIdentifiedBy(sent))
+	// The limits keep a connection from the active users of another, so their IDs say nothing here.
+	identified := slices.DeleteFunc(t.before.filterUsers(t.isIdentifiedBy(sent)), func(other object) bool {
+		isForeign := t.before.belongsToOtherConnection(other, sent.connection) && !t.before.isLinkedAt(other, sent.connection)
+		return isActive(other) && isForeign
+	})
 	hasSameExternalID := func(other object) bool {
 		return other["external_id"] != nil && other["external_id"] == user["external_id"]
 	}

@@ -60,12 +60,14 @@ func (t *transition) recordHold() {
 		return
 	}
 	holds := t.listHolds(t.organization)
-	i := slices.IndexFunc(holds, func(hold object) bool {
+	isOfAccount := func(hold object) bool {
 		account := hold.getObject("account")
 		return account["connection"] == attempt.sent.connection && hasSubject(account, attempt.sent.subject())
-	})
-	if user := attempt.refusal.getString("user"); i < 0 {
-		i = slices.IndexFunc(holds, fieldIs("id", user))
+	}
+	i := slices.IndexFunc(holds, isOfAccount)
+	// If the account now gets an unconfirmed user, an earlier hold of the account is about its earlier values.
+	if i < 0 || holds[i].getObject("account").getString("email") != attempt.sent.address+attempt.sent.unverifiedAddress {
+		i = slices.IndexFunc(holds, fieldIs("id", attempt.refusal.getString("user")))
 	}
 	if i < 0 {
 		t.fail(noLockOut, "a held sign-in is not listed", "%s %s", mustEncodeJSON(holds), t.describeSignIn())

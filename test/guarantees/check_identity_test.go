@@ -151,7 +151,8 @@ func (t *transition) isRefusalTrue() bool {
 	isForeign := func(user object) bool { return t.before.belongsToOtherConnection(user, sent.connection) }
 	// A leaver's name alone must not lock out the person whom an active user is known to be.
 	hasOwnUser := has(func(user object) bool {
-		return isActiveAtSource(user) && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
+		isReachable := isActiveAtSource(user) && (!isForeign(user) || t.before.isLinkedAt(user, sent.connection))
+		return isReachable && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
 	})
 	hasLeaver := has(func(user object) bool { return isRemoved(user) && (!hasOwnUser || t.mayBeLinkedTo(user, sent)) })
 	isJustInTime := t.before.findResource("connection", sent.connection).getBool("just_in_time")

@@ -1,7 +1,9 @@
 package guarantees
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 )
@@ -120,8 +122,34 @@ func (sc *stepContext) pickImportRow() importRow {
 	return importRow{p, row}
 }
 
+// importPerson imports a row. If the row is in doubt, the operator usually answers truthfully, and imports it again.
 func (sc *stepContext) importPerson() {
 	row := sc.pickImportRow()
+	before := sc.now
+	if !sc.importRow(row).getBool("in_doubt") {
+		return
+	}
+	if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 {
+		sc.fail(rightPerson, "a row in doubt changed something", "%v", changed)
+	}
+	answer := cmp.Or(sc.pickUserOf(row.person).id(), "new")
+	isDeleted := answer == "new" && len(sc.now.filterUsers(sc.belongsTo(row.person))) > 0
+	if isDeleted || sc.randomBool(30) {
+		return
+	}
+	row.fields = maps.Clone(row.fields)
+	row.fields["same_as"] = answer
+	got := sc.importRow(row)
+	if got["outcome"] == "refused" {
+		return
+	}
+	if sc.succeeded["answer in an import"]++; got.id() != answer && before.findUser(got.id()) != nil {
+		sc.fail(rightPerson, "an import ignored an answer", "%s", mustEncodeJSON(got))
+	}
+}
+
+// importRow returns the result for the row, or nil if the request fails.
+func (sc *stepContext) importRow(row importRow) object {
 	part := func(dryRun bool) object {
 		return object{"dry_run": dryRun, "organization": object{"known_as": sc.slug}, "people": []object{row.fields}}
 	}
@@ -130,7 +158,7 @@ func (sc *stepContext) importPerson() {
 	sc.next.about = row.person
 	actual := sc.runOperation(do.ImportPart.Spec, part(false))
 	if !actual.isSuccess() {
-		return
+		return nil
 	}
 	want, got := sc.requireSuccess(predicted).decodeJSON().getObjects("people")[0], actual.decodeJSON().getObjects("people")[0]
 	if want["outcome"] != got["outcome"] || mustEncodeJSON(want["notes"]) != mustEncodeJSON(got["notes"]) {
@@ -140,8 +168,11 @@ func (sc *stepContext) importPerson() {
 	// Do not record invited users, because they can be imported again once their invitation expires. A row that matched
 	// an existing user may have values that the user lacks, and that an erasure therefore does not know.
 	if got["outcome"] != "refused" && before.findUser(got.id()) == nil && sc.now.findResource("user", got.id())["invitation"] == nil {
+		row.fields = maps.Clone(row.fields)
+		delete(row.fields, "same_as")
 		sc.imported = append(sc.imported, row)
 	}
+	return got
 }
 
 // importUnverifiedEmail imports a user with an unverified email address, which may belong to an existing user. The
