@@ -115,7 +115,9 @@ func HeldAccountOf(link *Link, connection *Connection, user *User) HeldAccount {
 		Address: link.Account.Email, EmailVerified: true,
 	}
 	a.Account.Outdated = ""
-	if user.Source == SourceJIT {
+	// The externalId may be from an earlier identity provider, and the account then does not send it.
+	isLinksID := strings.HasSuffix(link.Subject, user.ExternalID) || strings.HasSuffix(a.Account.Other.Subject, user.ExternalID)
+	if user.Source == SourceJIT && a.Account.Source != "" && isLinksID {
 		a.ExternalID = user.ExternalID
 	}
 	if a.Account.Source == "" {

@@ -228,3 +228,26 @@ func TestRestoredUser_isAskedAboutIfOnlyTheIDPointsToThem(t *testing.T) {
 		sc.expectOutcome(dan, user)
 	})
 }
+
+// Gil's just-in-time user has the ID of an earlier provider as its externalId. His SAML account does not send that ID, so it must
+// not count among the values that the owner has confirmed.
+func TestMovedAccount_signsInAlthoughItsDuplicateHasAnEarlierID(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.people[3].mailbox.domain
+		gil := sc.newPerson(mailbox{sc.handles[6], domain})
+		connection := sc.now.connectionsFor(domain)[0]
+		body := connectionBody(connection)
+		body["just_in_time"], body["groups"] = true, connection["groups"]
+		sc.mustRun(do.ReplaceConnection.Spec, body, connection.id())
+		duplicate := sc.newSubstep().signIn(gil)
+		sc.useSAMLByName(domain, (*person).loginName)
+		sent := sc.expectOutcome(gil, duplicate).sent
+		sc.next.about = gil
+		sc.mustRun(do.InviteUser.Spec, object{"email": mailbox{sc.handles[7], domain}.String()})
+		user := sc.pickUserOf(gil, fieldIsNot("id", duplicate)).id()
+		sc.next.linked = map[string]*knownAccount{user: {assertion: sent, person: gil}}
+		sc.mustRun(do.CreateLink.Spec, object{"from_user": duplicate}, user)
+		sc.expectOutcome(gil, user)
+	})
+}
