@@ -409,10 +409,30 @@ func (sc *stepContext) unblockUser() {
 	sc.runOperation(do.UnblockUser.Spec, nil, id)
 }
 
+// refuseUnknownAccount lets an owner refuse a person's new account, of which nobody has told them. Sometimes a restore or a move follows.
+func (sc *stepContext) refuseUnknownAccount() {
+	p := sc.pickPerson()
+	sc.newSubstep().signIn(p)
+	p.account++
+	sc.note("the account of %v was created again", p)
+	s := sc.newSubstep()
+	s.actor = s.chooseActor(do.ResolveHold.Spec)
+	if id := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil).hold; sc.held[id] != nil {
+		s.refuse(sc.findHold(id), sc.held[id])
+		s = sc.newSubstep()
+		pick(sc, s.deleteAndRestore, s.moveOrganization, func() {})()
+	}
+}
+
 func (sc *stepContext) allowAccount() {
+	if len(sc.now.resources["refused account"]) == 0 {
+		sc.refuseUnknownAccount()
+	}
 	id := sc.pickResource("refused account").id()
 	sc.next.allows = id
-	sc.runOperation(do.AllowAccount.Spec, nil, id)
+	if sc.runOperation(do.AllowAccount.Spec, nil, id).isSuccess() {
+		sc.maybeSignIn(sc.pickPerson())
+	}
 }
 
 // allowTakeover checks that the preview names everybody who would lose groups, and then lets SCIM take one of them over.
