@@ -1,7 +1,9 @@
 package admin
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"domicile/admin/paging"
 	"domicile/fsm/command"
@@ -26,7 +28,14 @@ func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Or
 	if err != nil {
 		return api.RefusedAccounts{}, err
 	}
-	rest := collections.Filter(o.RefusedAccounts(), func(a *directory.RefusedAccount) bool { return a.ID > after })
+	all := slices.Collect(o.RefusedAccounts())
+	for hold := range o.Holds() {
+		if hold.Declined && hold.Cause != directory.HoldDuplicate { // Owners must be able to take this answer back too.
+			all = append(all, &directory.RefusedAccount{ID: hold.ID, Email: hold.Account.Email, Created: hold.First})
+		}
+	}
+	slices.SortFunc(all, func(a, b *directory.RefusedAccount) int { return cmp.Compare(a.ID, b.ID) })
+	rest := collections.Filter(slices.Values(all), func(a *directory.RefusedAccount) bool { return a.ID > after })
 	page, next := paging.TakePage(rest, size, func(a *directory.RefusedAccount) string { return a.ID })
 	return api.RefusedAccounts{NextPage: next, Accounts: collections.Map(page, func(a *directory.RefusedAccount) api.RefusedAccount {
 		return api.RefusedAccount{ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -48,7 +47,7 @@ func (q question) reference() string {
 	return match.AccountReference(&q.hold.HeldAccount)
 }
 
-// candidates returns the existing users whom the answer "same person" can mean without naming one. A duplicate is not among them.
+// candidates returns the existing users whose account it may be. A duplicate is not among them.
 func (q question) candidates(o *state.Organization) (users []*directory.User) {
 	if q.hold == nil {
 		return []*directory.User{q.user}
@@ -65,21 +64,34 @@ func (q question) candidates(o *state.Organization) (users []*directory.User) {
 	return users
 }
 
-// listQuestions returns the open questions, oldest first.
-func listQuestions(view *state.View, o *state.Organization) (all []question) {
+// onlyCandidate returns the user whom the answer "same person" means without naming one, or nil. A deleted candidate counts, because
+// the account may well be that leaver's.
+func (q question) onlyCandidate(o *state.Organization) *directory.User {
+	users := q.candidates(o)
+	if len(users) != 1 || (q.hold != nil && q.cause != directory.HoldDuplicate && len(q.hold.Candidates) != 1) {
+		return nil
+	}
+	return users[0]
+}
+
+// listQuestions returns the open questions, oldest first. With a user's ID, it returns only those that have the user as a candidate.
+func listQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
 	for hold := range o.Holds() {
-		if match.IsOpen(view, o, hold) {
+		if (only == "" || slices.Contains(hold.Candidates, only)) && match.IsOpen(view, o, hold) {
 			all = append(all, newHoldQuestion(hold))
 		}
 	}
 	for user, absence := range o.UnconfirmedUsers() {
-		all = append(all, newUserQuestion(user, absence))
+		if only == "" || user.ID == only {
+			all = append(all, newUserQuestion(user, absence))
+		}
 	}
 	slices.SortFunc(all, func(a, b question) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.id, b.id)) })
 	return all
 }
 
-// findQuestion also finds the question about a user who is deactivated or blocked, and so is not listed.
+// findQuestion finds a question by its ID, or by the reference that the person sees. By ID, it also finds
+// the question about a user who is deactivated or blocked, and so is not listed.
 func findQuestion(view *state.View, o *state.Organization, id string) (question, error) {
 	if hold, ok := o.Hold(id); ok && match.IsOpen(view, o, hold) {
 		return newHoldQuestion(hold), nil
@@ -88,7 +100,14 @@ func findQuestion(view *state.View, o *state.Organization, id string) (question,
 		absence, _ := o.Absence(user.ID)
 		return newUserQuestion(user, absence), nil
 	}
-	return question{}, ledger.NotFoundError("held sign-in", id)
+	if reference := normalizeReference(id); len(reference) == match.ReferenceLength {
+		for _, q := range listQuestions(view, o, "") {
+			if normalizeReference(q.reference()) == reference {
+				return q, nil
+			}
+		}
+	}
+	return question{}, directory.Errorf(directory.KindNotFound, "", "held sign-in %q not found; it may have been answered, or have expired", id)
 }
 
 func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery) (api.Holds, error) {
@@ -100,7 +119,7 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	if err != nil {
 		return api.Holds{}, err
 	}
-	all := listQuestions(view, o)
+	all := listQuestions(view, o, directory.ResourceID(in.Candidate))
 	selected := collections.Filter(slices.Values(all), func(q question) bool {
 		return (in.Cause == "" || q.cause.String() == in.Cause) && (after == "" || q.position() > after)
 	})
@@ -170,6 +189,9 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 			out.Candidates = append(out.Candidates, s.toAPICandidate(o, o.UserIncludingDeleted(id), a))
 		}
 		out.CreatesUser = planNewUser(view, o, q.hold) != nil
+		if findReusedUser(o, q.hold) != nil {
+			out.CreatesUser, out.Candidates[0].HasAddress = true, false // The new user gets the address with the SCIM record.
+		}
 	}
 	if !slices.ContainsFunc(out.Candidates, func(c api.HoldCandidate) bool { return c.Role == string(directory.RoleOwner) }) {
 		out.Reference = q.reference()

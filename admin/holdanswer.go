@@ -30,7 +30,7 @@ func (s *Service) resolveHold(ctx context.Context, call api.Call, in api.HoldAns
 	var answer command.Payload
 	switch directory.HoldOutcome(in.Answer) {
 	case directory.HoldSamePerson:
-		answer, err = s.planSamePerson(view, o, q, &in)
+		answer, err = s.planSamePerson(view, o, call, q, &in)
 	case directory.HoldDifferentPerson:
 		answer, err = s.planDifferentPerson(view, o, call, q, &in)
 	default:
@@ -57,7 +57,9 @@ func planRefusal(q question) command.Payload {
 	return &command.DeclineHold{ID: q.id, ExpectVersion: q.version, Refuse: true}
 }
 
-func (s *Service) planSamePerson(view *state.View, o *state.Organization, q question, in *api.HoldAnswer) (command.Payload, error) {
+func (s *Service) planSamePerson(
+	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
+) (command.Payload, error) {
 	user, err := chooseUser(o, q, in.User)
 	if err != nil {
 		return nil, err
@@ -68,7 +70,11 @@ func (s *Service) planSamePerson(view *state.View, o *state.Organization, q ques
 	if err := s.checkReference(o, user, q.reference(), in.Reference); err != nil {
 		return nil, err
 	}
-	return newSamePersonCommand(view, o, q, user), nil
+	answer := newSamePersonCommand(view, o, q, user)
+	if link, ok := answer.(*command.LinkAccount); ok && link.Release != "" {
+		return answer, s.access.CheckNotLastOwner(o, call, link.Release)
+	}
+	return answer, nil
 }
 
 func newSamePersonCommand(view *state.View, o *state.Organization, q question, user *directory.User) command.Payload {
@@ -88,11 +94,10 @@ func newSamePersonCommand(view *state.View, o *state.Organization, q question, u
 // chooseUser returns the user whom the answer "same person" means.
 func chooseUser(o *state.Organization, q question, name string) (*directory.User, error) {
 	if name == "" {
-		candidates := q.candidates(o)
-		if len(candidates) != 1 {
-			return nil, directory.Errorf(directory.KindInvalid, "user", "choose the user whose account it is; restore a deleted user first")
+		if user := q.onlyCandidate(o); user != nil {
+			return user, nil
 		}
-		return candidates[0], nil
+		return nil, directory.Errorf(directory.KindInvalid, "user", "choose the user whose account it is; restore a deleted user first")
 	}
 	user, err := findUserByIDOrName(o, "user", name)
 	if err == nil && q.hold == nil && user != q.user {
@@ -116,15 +121,29 @@ func findUserByIDOrName(o *state.Organization, field, name string) (*directory.U
 
 // checkReference makes whoever gives an account an owner's access talk to the person first. The ledger checks the permission.
 func (s *Service) checkReference(o *state.Organization, user *directory.User, want, given string) error {
-	// People confuse these letters with digits, and the reference has none of them.
-	normalize := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
 	switch {
 	case given == "" && s.accessIfActive(o, user).Role == directory.RoleOwner:
 		return directory.Errorf(directory.KindInvalid, "reference", "this user is an owner; ask the person for the reference that they see")
-	case given != "" && normalize(strings.ToUpper(given)) != normalize(want):
+	case given != "" && normalizeReference(given) != normalizeReference(want):
 		return directory.Errorf(directory.KindInvalid, "reference", "this reference does not belong to the account")
 	}
 	return nil
+}
+
+// normalizeReference also replaces the letters that people confuse with digits. A reference has none of them.
+func normalizeReference(text string) string {
+	return strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace(strings.ToUpper(text))
+}
+
+// findReusedUser returns the candidate whom SCIM has given a held account's ID, or nil. If the account is another person's, then
+// so is the SCIM record.
+func findReusedUser(o *state.Organization, hold *directory.Hold) *directory.User {
+	connection, _ := o.Connection(hold.Connection)
+	user := match.UserWithID(o, connection, new(match.IdentityOf(&hold.HeldAccount)))
+	if hold.Cause != directory.HoldNewAccount || user == nil || user.ID != hold.Candidates[0] {
+		return nil
+	}
+	return user
 }
 
 // planNewUser returns the command that creates a user for a held account, or nil if the account cannot have a new one.
@@ -146,6 +165,10 @@ func (s *Service) planDifferentPerson(
 ) (command.Payload, error) {
 	if q.hold == nil {
 		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NewID: directory.ResourceID(s.deps.NewID())}, nil
+	}
+	if user := findReusedUser(o, q.hold); user != nil {
+		split := &command.ConfirmUser{ID: user.ID, ExpectVersion: user.Version, NewID: directory.ResourceID(s.deps.NewID())}
+		return split, s.access.CheckNotLastOwner(o, call, user.ID)
 	}
 	link := planNewUser(view, o, q.hold)
 	if link == nil {

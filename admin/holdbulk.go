@@ -61,26 +61,29 @@ func (s *Service) resolveHolds(ctx context.Context, call api.Call, in api.HoldsA
 func (s *Service) planBulkAnswers(
 	view *state.View, o *state.Organization, call api.Call, cause string, version uint64,
 ) (answers []bulkAnswer) {
-	all := listQuestions(view, o)
+	all := listQuestions(view, o, "")
 	claims := make(map[directory.ResourceID]int)
 	for _, q := range all {
 		for _, user := range q.candidates(o) {
 			claims[user.ID]++
 		}
 	}
+	isPrivileged := func(user *directory.User) bool {
+		return s.accessIfActive(o, user).Role.Rank() >= directory.RoleAdministrator.Rank()
+	}
 	for _, q := range slices.DeleteFunc(all, func(q question) bool { return q.cause.String() != cause }) {
 		a := bulkAnswer{question: q}
-		switch users := q.candidates(o); {
-		case len(users) != 1 || !users[0].IsActiveAtSource():
+		switch user := q.onlyCandidate(o); {
+		case user == nil || !user.IsActiveAtSource():
 			a.skipped = "not_one_candidate"
-		case s.accessIfActive(o, users[0]).Role.Rank() >= directory.RoleAdministrator.Rank():
+		case isPrivileged(user), q.cause == directory.HoldDuplicate && isPrivileged(o.UserIncludingDeleted(q.hold.Candidates[1])):
 			a.skipped = "privileged"
-		case claims[users[0].ID] > 1:
+		case claims[user.ID] > 1:
 			a.skipped = "contested"
-		case max(q.version, users[0].Version) > version:
+		case max(q.version, user.Version) > version:
 			a.skipped = "changed"
 		default:
-			a.command = newSamePersonCommand(view, o, q, users[0])
+			a.command = newSamePersonCommand(view, o, q, user)
 			if q.hold == nil {
 				break
 			}

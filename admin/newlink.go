@@ -65,6 +65,11 @@ func (s *Service) moveAccount(
 	if duplicate == user || len(linkedAt) == 0 {
 		return api.HoldAnswered{}, directory.Errorf(directory.KindConflict, "from_user", "choose another user, who has a linked account")
 	}
+	// The next account with the user's names would sign in as an owner, without a question.
+	if !in.DeleteDuplicate && s.accessIfActive(o, duplicate).Role == directory.RoleOwner {
+		return api.HoldAnswered{}, directory.Errorf(directory.KindConflict, "from_user",
+			"%s is an owner, and would be left without an account; remove that role first", duplicate.UserName)
+	}
 	connection, err := chooseConnection(linkedAt, in.Connection)
 	if err != nil {
 		return api.HoldAnswered{}, err

@@ -175,15 +175,15 @@ func (l *holdList) loadRefusedAccounts(req *Request) error {
 	return err
 }
 
-// listHeldAccounts returns all questions about accounts, or none if the caller may not see them. It leaves out the questions about
-// users, because their number has no limit.
-func listHeldAccounts(req *Request) (all []holdView, err error) {
+// listHeldAccounts returns the questions about accounts, or none if the caller may not see them. With a user's ID, it returns only
+// that user's. It leaves out the questions about users, because their number has no limit.
+func listHeldAccounts(req *Request, user string) (all []holdView, err error) {
 	if !api.Do.ListHolds.Allows(req.Caller) {
 		return nil, nil
 	}
-	summary, err := runOp(req, api.Do.ListHolds, api.HoldQuery{Paging: api.Paging{PageSize: 1}})
+	summary, err := runOp(req, api.Do.ListHolds, api.HoldQuery{Candidate: user, Paging: api.Paging{PageSize: 1}})
 	for _, count := range summary.Count {
-		query := api.HoldQuery{Cause: count.Cause, Paging: api.Paging{PageSize: 200}}
+		query := api.HoldQuery{Cause: count.Cause, Candidate: user, Paging: api.Paging{PageSize: 200}}
 		for hasMore := count.Cause != directory.HoldChangedExternalID.String(); hasMore; hasMore = query.PageToken != "" {
 			page, err := runOp(req, api.Do.ListHolds, query)
 			if err != nil {

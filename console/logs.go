@@ -301,7 +301,7 @@ func showSignIns(req *Request) (any, error) {
 	page := newLogPage(req, "/sign-ins", collections.Map(log.Rows, req.newSignInRow), log.NextPage)
 	page.Oldest = log.Oldest
 	if slices.ContainsFunc(page.Rows, signInRow.IsHeld) {
-		holds, err := listHeldAccounts(req)
+		holds, err := listHeldAccounts(req, "")
 		if err != nil {
 			return nil, err
 		}

@@ -93,7 +93,7 @@ func showPerson(req *Request) (any, error) {
 		return nil, err
 	}
 	data := &personData{UserWithGroups: user, May: newUserPermissions(req.Caller)}
-	holds, err := listHeldAccounts(req)
+	holds, err := listHeldAccounts(req, req.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +139,7 @@ func showPerson(req *Request) (any, error) {
 }
 
 func (p *personData) loadQuestions(req *Request, holds []holdView) error {
-	p.Questions = slices.DeleteFunc(slices.Clone(holds), func(h holdView) bool { return h.findCandidate(p.ID) == nil })
-	p.Questions = newestQuestions(p.Questions)
+	p.Questions = newestQuestions(slices.Clone(holds))
 	isBack := p.Unconfirmed && p.IsActiveAtSource() && p.Deleted == nil
 	if !isBack || !api.Do.GetHold.Allows(req.Caller) {
 		return nil

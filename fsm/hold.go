@@ -106,6 +106,11 @@ func (tx *txn) refuseAccount(o *state.Organization, hold *directory.Hold) (comma
 }
 
 func allowAccount(tx *txn, o *state.Organization, a *command.AllowAccount) (command.Result, *directory.Error) {
+	if hold, ok := o.Hold(a.ID); ok && hold.Declined {
+		o.EndHold(hold, directory.HoldSettled)
+		tx.audit("account.allowed", hold.ID, "")
+		return tx.resultForChange(hold.First), nil
+	}
 	account, ok := state.RefusedAccounts.Delete(o, &directory.RefusedAccount{ID: a.ID})
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "refused account %q not found", a.ID)

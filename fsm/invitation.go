@@ -95,6 +95,9 @@ func (tx *txn) findRecentDeprovisioning(o *state.Organization, address string) s
 // provider could create an owner by claiming an email address in a domain that it is not trusted for.
 func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	invitation, invited := o.Invitation(old.ID)
+	if o.HasBlock(old.ID) {
+		o.PutBlock(next)
+	}
 	// Several leavers can share an address, so the address alone does not pass on a leaver's identity in applications.
 	if invited || old.UserNameKey == next.UserNameKey {
 		inheritReferenceID(o, old, next)

@@ -57,6 +57,8 @@ func (tx *txn) checkLinkedUser(o *state.Organization, connection *directory.Conn
 		return tx.checkHeldNewcomer(o, connection, c)
 	case !exists:
 		return directory.Errorf(directory.KindNotFound, "", "user %q not found", c.User)
+	case c.Release != "" && o.HasBlock(c.Release), isLinked && link.User != user.ID && o.HasBlock(link.User):
+		return directory.Errorf(directory.KindConflict, "", "the account belongs to a blocked user; unblock that user first")
 	case user.Source == directory.SourceRoot:
 		return directory.Errorf(directory.KindConflict, "user", "the root user cannot be linked to an account")
 	case o.BelongsToOtherConnection(user, connection) && (!isLinked || link.User != user.ID):

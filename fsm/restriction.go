@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -122,9 +123,8 @@ func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (comman
 	if refusal := checkVersion(c.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	absence, _ := o.Absence(c.ID)
 	switch {
-	case !user.Is(directory.Unconfirmed):
+	case !user.Is(directory.Unconfirmed) && (c.NewID == "" || user.Source != directory.SourceSCIM):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s is not waiting for an answer", c.ID)
 	case c.NewID == "":
 		// The user has still not signed in, so a further change of the externalId asks again.
@@ -137,8 +137,25 @@ func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (comman
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
 			"ID %s is already used by another user or group", c.NewID)
 	}
-	tx.splitUser(o, user, absence.Former, directory.ResourceID(strings.Clone(string(c.NewID))))
+	tx.splitUser(o, user, formerPerson(o, user), directory.ResourceID(strings.Clone(string(c.NewID))))
 	return tx.resultForChange(tx.now), nil
+}
+
+// formerPerson returns whom a reused record stood for. If SCIM has overwritten an active user, only the link still describes them.
+func formerPerson(o *state.Organization, user *directory.User) *directory.User {
+	if user.Is(directory.Unconfirmed) {
+		absence, _ := o.Absence(user.ID)
+		return absence.Former
+	}
+	person := directory.Person{UserName: user.UserName, Email: user.Email()}
+	for link := range o.LinksOf(user.ID) {
+		person.DisplayName = link.Account.Name
+	}
+	former := *user
+	former.ExternalID, former.DisplayName = "", cmp.Or(person.DisplayName, user.UserName)
+	former.Emails = user.Emails[:min(len(user.Emails), 1)]
+	former.SetDocument(person.Document())
+	return &former
 }
 
 // splitUser deletes the person whom a reused record stood for, and creates a user for the person whom it stands for now. Links,

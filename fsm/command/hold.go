@@ -39,7 +39,7 @@ func (d *DeclineHold) fields(f wire.Fields) {
 	f.Bool(&d.Refuse)
 }
 
-// AllowAccount deletes a directory.RefusedAccount, so that the rules decide the account's next sign-in.
+// AllowAccount deletes a directory.RefusedAccount or a declined hold, so that the rules decide the account's next sign-in.
 type AllowAccount struct{ ID string }
 
 func (*AllowAccount) Kind() Kind             { return KindAllowAccount }

@@ -19,7 +19,8 @@ func (b *BlockUser) fields(f wire.Fields) {
 }
 
 // ConfirmUser says whether a user who is directory.Unconfirmed is still the same person. If not, the former person's user is
-// deleted, and a new user gets the SCIM ID, the attributes and the groups.
+// deleted, and a new user gets the SCIM ID, the attributes and the groups. That also works for any other SCIM user, whose record
+// the identity provider has given to the person behind a held account.
 type ConfirmUser struct {
 	ID            directory.ResourceID
 	ExpectVersion uint64

@@ -34,7 +34,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections,
 	command.KindConnectGoogle, command.KindDisconnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
 	command.KindBeginGoogleRun, command.KindReportGoogleRun,
-	command.KindConfirmUser, command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
+	command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
 	command.KindNoteNewIDs,
 }
 

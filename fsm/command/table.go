@@ -200,7 +200,7 @@ var table = [...]kindInfo{
 	KindReportGoogleRun:  {"report_google_run", wire.Level20, neverRevokes, newPayload[ReportGoogleRun]},
 
 	KindBlockUser:     {"block_user", wire.Level25, alwaysRevokes, newPayload[BlockUser]},
-	KindConfirmUser:   {"confirm_user", wire.Level25, neverRevokes, newPayload[ConfirmUser]},
+	KindConfirmUser:   {"confirm_user", wire.Level25, alwaysRevokes, newPayload[ConfirmUser]},
 	KindHoldSignIn:    {"hold_sign_in", wire.Level25, neverRevokes, newPayload[HoldSignIn]},
 	KindDeclineHold:   {"decline_hold", wire.Level25, alwaysRevokes, newPayload[DeclineHold]},
 	KindAllowAccount:  {"allow_account", wire.Level25, neverRevokes, newPayload[AllowAccount]},

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -115,12 +116,15 @@ func HeldAccountOf(link *Link, connection *Connection, user *User) HeldAccount {
 		Address: link.Account.Email, EmailVerified: true,
 	}
 	a.Account.Outdated = ""
+	if user.Source == SourceJIT {
+		a.Address = cmp.Or(a.Address, user.Email())
+	}
 	// The externalId may be from an earlier identity provider, and the account then does not send it.
 	isLinksID := strings.HasSuffix(link.Subject, user.ExternalID) || strings.HasSuffix(a.Account.Other.Subject, user.ExternalID)
 	if user.Source == SourceJIT && a.Account.Source != "" && isLinksID {
 		a.ExternalID = user.ExternalID
 	}
-	if a.Account.Source == "" {
+	if a.Account.Source == "" && !strings.HasPrefix(link.Subject, SubjectID) {
 		_, a.NameID, _ = strings.Cut(link.Subject, ":")
 		a.UserNames = []string{a.NameID}
 	}
@@ -160,8 +164,11 @@ type RefusedAccount struct {
 // RefusedAccountID returns the ID under which an account is refused. A NameID that is not permanent changes hands, so it is
 // refused only together with the address that it came with.
 func RefusedAccountID(issuer, subject string, account *Account) string {
-	if account.Source == "" {
+	switch {
+	case account.Source == "":
 		return hashParts("refused name", issuer, subject, account.Email)
+	case account.Source == SourceSub && account.Other.Subject != "": // Unlike sub, this ID is the same for every client.
+		return hashParts("refused", issuer, account.Other.Source, account.Other.Subject)
 	}
 	return hashParts("refused", issuer, account.Source, subject)
 }

@@ -21,7 +21,8 @@ type HoldOperations struct {
 // HoldQuery selects held sign-ins.
 type HoldQuery struct {
 	Paging
-	Cause string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause."`
+	Cause     string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause."`
+	Candidate string `json:"candidate" is:"text=name" flag:"candidate" usage:"list only the held sign-ins that have the user with this ID as a candidate" doc:"Only the held sign-ins that have the user with this ID as a candidate. The counts then leave out the others too."`
 }
 
 // Hold is a question to the owners.

@@ -46,6 +46,9 @@ func IdentityOf(a *directory.HeldAccount) Identity {
 			id.IDs = append(id.IDs, accountID)
 		}
 	}
+	if a.Account.Source == "" && strings.HasPrefix(a.Subject, directory.SubjectID) {
+		id.IDs = []directory.AccountID{{Subject: a.Subject}} // An older release did not record which attribute had the ID.
+	}
 	if a.Address != "" {
 		id.Emails = []string{a.Address}
 	}
@@ -81,6 +84,11 @@ func IsOpen(view *state.View, o *state.Organization, hold *directory.Hold) bool 
 	return cause != 0 && cause != directory.HoldChangedExternalID
 }
 
+// UserWithID returns the SCIM user whose externalId is an account's ID, or nil.
+func UserWithID(o *state.Organization, connection *directory.Connection, id *Identity) *directory.User {
+	return newMatcherIn(nil, o, connection, id).findProvisionedUser()
+}
+
 // AccountReference returns the code that the person behind a held account sees. It proves to the owner whom they are talking to.
 func AccountReference(a *directory.HeldAccount) string {
 	return newReference(string(a.Connection), a.Subject, a.Account.Email)
@@ -91,13 +99,16 @@ func UserReference(user *directory.User) string {
 	return newReference(string(user.ID), user.ExternalID)
 }
 
+// ReferenceLength is the number of characters in a reference, without its hyphen.
+const ReferenceLength = 8
+
 // referenceEncoding is Crockford's alphabet, which has no letters that look like digits.
 var referenceEncoding = base32.NewEncoding("0123456789ABCDEFGHJKMNPQRSTVWXYZ")
 
 func newReference(parts ...string) string {
 	sum := sha256.Sum256([]byte("reference\x00" + strings.Join(parts, "\x00")))
 	code := referenceEncoding.EncodeToString(sum[:5])
-	return code[:4] + "-" + code[4:]
+	return code[:ReferenceLength/2] + "-" + code[ReferenceLength/2:]
 }
 
 // LinkTo returns the command that links an account to an existing user. A just-in-time user takes the account's name and address.
@@ -108,6 +119,9 @@ func LinkTo(view *state.View, connection *directory.Connection, id *Identity, us
 	// The ledger checks that the address is free, after it has released a duplicate who has it.
 	mayTakeAddress := func(*directory.User) bool { return m.checkAddress() == 0 }
 	link.Profile, link.Account.Outdated = m.follow(user, directory.Account{Email: user.Email(), Name: user.DisplayName}, mayTakeAddress)
+	if len(id.IDs) > 0 && id.IDs[0].Source == "" {
+		link.Account = directory.Account{} // The next sign-in records where the ID comes from.
+	}
 	return link
 }
 

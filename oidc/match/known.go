@@ -123,6 +123,9 @@ func (m *matcher) keepsLink(user *directory.User, name string) bool {
 	if !m.link.Account.Recorded && user.Source != directory.SourceSCIM {
 		last = user.Email() // The link has recorded nothing, but the user was created or invited with the account's address.
 	}
+	if !m.link.Account.Recorded && last == "" && isAddress(name) && !hasName(user, name) && m.o.IsAuthoritative(m.connection, EmailDomain(name)) {
+		return false // Releases that recorded no accounts also recorded no former names, so the user may have given this one up.
+	}
 	isUnchanged := m.email == "" || last == "" || m.email == last
 	return isUnchanged && !m.hasChangedKind(user) && m.isStillUsers(user, name) && m.isStillUsers(user, m.email)
 }

@@ -54,7 +54,7 @@ func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 		{"externalId shared by two users", Identity{ExternalID: "TWIN"}, "", NotProvisioned},
 		{"externalId of an invited user", Identity{ExternalID: "INVITED"}, "", NotProvisioned},
 		{"externalId of the root user", Identity{ExternalID: "ROOT"}, "", NotProvisioned},
-		{"externalId of a linked user: the provider's subject has changed", Identity{ExternalID: "MOVED"}, "moved", 0},
+		{"externalId of a user whose other account was not linked by it", Identity{ExternalID: "MOVED"}, "", LinkConflict},
 		{"externalId of an inactive user", Identity{ExternalID: "GONE", UserNames: []string{"mail"}}, "", Inactive},
 		{"userName", named("name@ACME.example"), "Name@acme.example", 0},
 		{"second name", named("nobody", "mail"), "mail", 0},

@@ -34,7 +34,7 @@ func newUserAccessResource(t *target) resource[api.UserAccess] {
 
 // newUserAccessTable returns a table of a user's roles and teams, with the reasons for each.
 func newUserAccessTable(access *api.UserAccess) table {
-	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the user is deactivated."}
+	s := table{headers: []string{"WHERE", "ROLE", "WHY"}, emptyText: "No access: the user is deactivated, blocked or held."}
 	addRows := func(scope, role string, causes []api.Reason) {
 		for i, reason := range formatReasons(causes) {
 			if i > 0 {

@@ -51,7 +51,7 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	}
 	switch explanation.Outcome {
 	case "deactivated":
-		return "the user is deactivated"
+		return "the user is deactivated, blocked or held"
 	case "unmapped":
 		return "no group is mapped to it, and it was not assigned manually"
 	case "waiting":
