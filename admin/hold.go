@@ -173,7 +173,7 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 		former := q.absence.Former
 		candidate.UserName, candidate.DisplayName = former.UserName, former.DisplayName
 		candidate.Emails, candidate.ExternalID = former.Emails, former.ExternalID
-		out.Candidates, out.CreatesUser = []api.HoldCandidate{candidate}, true
+		out.Candidates, out.CreatesUser, out.SplitsUser = []api.HoldCandidate{candidate}, true, true
 		out.Account = api.HeldAccount{
 			ExternalID: q.user.ExternalID, UserNames: []string{q.user.UserName}, Email: q.user.Email(), EmailVerified: true,
 			Name: q.user.DisplayName,
@@ -188,10 +188,8 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 		for _, id := range q.hold.Candidates {
 			out.Candidates = append(out.Candidates, s.toAPICandidate(o, o.UserIncludingDeleted(id), a))
 		}
-		out.CreatesUser = planNewUser(view, o, q.hold) != nil
-		if findReusedUser(o, q.hold) != nil {
-			out.CreatesUser, out.Candidates[0].HasAddress = true, false // The new user gets the address with the SCIM record.
-		}
+		out.SplitsUser = findReusedUser(o, q.hold) != nil
+		out.CreatesUser = out.SplitsUser || planNewUser(view, o, q.hold) != nil
 	}
 	if !slices.ContainsFunc(out.Candidates, func(c api.HoldCandidate) bool { return c.Role == string(directory.RoleOwner) }) {
 		out.Reference = q.reference()

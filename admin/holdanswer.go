@@ -167,6 +167,12 @@ func (s *Service) planDifferentPerson(
 		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NewID: directory.ResourceID(s.deps.NewID())}, nil
 	}
 	if user := findReusedUser(o, q.hold); user != nil {
+		if in.HolderEmail != "" {
+			return nil, directory.Errorf(directory.KindInvalid, "holder_email", "this answer deletes the former user, so it takes no address")
+		}
+		if in.UserVersion != 0 && in.UserVersion != user.Version {
+			return nil, changedError()
+		}
 		split := &command.ConfirmUser{ID: user.ID, ExpectVersion: user.Version, NewID: directory.ResourceID(s.deps.NewID())}
 		return split, s.access.CheckNotLastOwner(o, call, user.ID)
 	}

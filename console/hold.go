@@ -163,7 +163,7 @@ func answerDifferentPerson(req *Request) (Result, error) {
 // DifferentPersonText says in English what the answer "different person" does.
 func (h holdView) DifferentPersonText() string {
 	switch {
-	case h.IsAboutUser():
+	case h.SplitsUser:
 		return "The former user is deleted. The new person gets a new user with the attributes and groups from directory sync, but without the former user’s manual roles, linked accounts or identity in your applications."
 	case h.IsAboutDuplicate():
 		return "Both users stay as they are. Directory sync cannot give one of them the other’s name until you rename or delete that user."

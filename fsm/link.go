@@ -95,6 +95,9 @@ func (tx *txn) applySignInLink(o *state.Organization, cmd *command.OpenSession) 
 	if cmd.Link.Account.Recorded || link.Subject != cmd.Subject {
 		next := *link
 		next.Subject, next.Account = cmd.Subject, cmd.Link.Account
+		if tx.state.Level() >= command.Level25 && cmd.Link.Evidence == directory.EvidenceExternalID {
+			next.Evidence = cmd.Link.Evidence
+		}
 		state.Links.Put(o, &next)
 	}
 	return false

@@ -197,14 +197,27 @@ func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
 }
 
 // When an account is recreated at the IdP, it keeps its email address but gets a new subject. The user regains access
-// if the SCIM externalId matches the new subject, or if an owner deletes the old link.
+// if SCIM changes the externalId from the old subject to the new one, or if an owner deletes the old link.
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
-	t.Run("externalId matches", func(t *testing.T) {
+	t.Run("externalId never was the old subject", func(t *testing.T) {
 		f := newFlow(t, command.Level2)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
+		f.mustSignIn("alice@acme.example")
+		f.provider.SetFaults(newSubject)
+		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // This level has no holds.
+	})
+	t.Run("externalId matches", func(t *testing.T) {
+		f := newFlow(t, command.Level24)
+		f.addAccount("sub-alice", "alice@acme.example", nil)
+		f.addUser(directory.SourceSCIM, "alice@acme.example", "sub-alice", true, "alice@acme.example")
 		before := f.mustSignIn("alice@acme.example")
+		o, _ := f.FSM.View().Organization(before.Organization)
+		alice, _ := o.UserByName("alice@acme.example")
+		recreated := command.UserFieldsOf(alice)
+		recreated.ExternalID = "another-subject"
+		f.MustApply(before.Organization, &command.ReplaceUser{ID: alice.ID, UserFields: recreated})
 		f.provider.SetFaults(newSubject)
 		if now := f.mustSignIn("alice@acme.example"); now.User != before.User || now.Subject != "another-subject" {
 			t.Errorf("signed in as %+v", now)

@@ -41,6 +41,7 @@ type Hold struct {
 	Account     HeldAccount     `json:"account" doc:"What the identity provider says now."`
 	Candidates  []HoldCandidate `json:"candidates" doc:"The users whose account it may be. For changed_external_id, the user as they were at their deactivation."`
 	CreatesUser bool            `json:"creates_user" doc:"Whether the answer different_person creates a user."`
+	SplitsUser  bool            `json:"splits_user" doc:"Whether the answer different_person deletes the candidate, and gives the new user the candidate's SCIM ID, attributes and groups."`
 }
 
 // HeldAccount is what an identity provider has said about a person.

@@ -23,17 +23,19 @@ func (m *matcher) applyDirectory() *verdict {
 	return admit(user, directory.EvidenceExternalID)
 }
 
-// hasUnvouchedAccount reports whether a user has or had another account that was not linked by its externalId. SCIM may then have
+// hasUnvouchedAccount reports whether a user has or had another account whose ID never was the externalId. SCIM may then have
 // taken over that person's user by name, for somebody else.
 func (m *matcher) hasUnvouchedAccount(user *directory.User) bool {
 	if link, ok := m.o.LinkOf(user.ID, m.connection.ID); ok {
-		return link.Evidence != directory.EvidenceExternalID && m.isOtherID(link)
+		return link != m.link && link.Evidence != directory.EvidenceExternalID && m.isOtherID(link)
 	}
 	earlier := slices.DeleteFunc(m.o.RetiredLinksOf(user.ID), func(r *directory.RetiredLink) bool {
 		return r.Issuer != m.connection.Issuer || r.IsContradicted()
 	})
 	// Only the ID that SCIM sends is compared, because another may have changed with the client.
-	isSent := func(id directory.AccountID) bool { return subjectValue(m.connection.IsSAML(), id.Subject) == user.ExternalID }
+	isSent := func(id directory.AccountID) bool {
+		return subjectValue(m.connection.IsSAML(), id.Subject) == user.ExternalID
+	}
 	isSame := func(r *directory.RetiredLink) bool { return m.sharesID(&r.Link) }
 	isOther := func(r *directory.RetiredLink) bool {
 		return r.Evidence != directory.EvidenceExternalID && slices.ContainsFunc(m.comparableIDs(&r.Link), isSent)

@@ -165,7 +165,10 @@ func (m *matcher) applyLimits() *verdict {
 
 func (m *matcher) isRefused(subject string) bool {
 	account := m.account(directory.Account{}, nil, subject)
-	return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account))
+	withOneID := account // An old link did not record the second ID, so its account was refused without it.
+	withOneID.Other = directory.AccountID{}
+	return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account)) ||
+		m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &withOneID))
 }
 
 // checkUserLimits returns the reason why the account cannot get a user, or 0. A link outlasts a move to another connection.

@@ -30,6 +30,10 @@ func (m *matcher) describeSignIn(rule directory.Rule, v *verdict) Result {
 	} else {
 		previous = link.Account
 		result.Linked, result.Evidence, update.Evidence = true, link.Evidence, link.Evidence
+		// SCIM now vouches for the account, so it may later replace it. Only an owner's word counts for more.
+		if rule == directory.RuleDirectory && link.Evidence != directory.EvidenceOwner && m.view.Level() >= command.Level25 {
+			result.Evidence, update.Evidence = v.evidence, v.evidence
+		}
 		if m.improvesOn(link) {
 			update.Continues = link.Subject
 		} else {
@@ -38,7 +42,7 @@ func (m *matcher) describeSignIn(rule directory.Rule, v *verdict) Result {
 	}
 	update.Account = m.account(previous, link, result.Subject)
 	update.Profile, update.Account.Outdated = m.follow(v.user, previous, m.canTakeAddress)
-	changesLink := link == nil || update.Account != link.Account || update.Continues != ""
+	changesLink := link == nil || update.Account != link.Account || update.Evidence != link.Evidence || update.Continues != ""
 	if changesLink || update.Profile != nil || retires != nil {
 		update.UserVersion = v.user.Version
 		result.Update = update

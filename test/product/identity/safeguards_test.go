@@ -147,3 +147,15 @@ func TestDeclinedAccount_canBeAllowedAgain(t *testing.T) {
 	c.Call("DELETE", "/refused-accounts/"+refused.Accounts[0].ID, "", nil)
 	c.want(directory.HoldOutsideDomains, c.account(cy))
 }
+
+func TestRecreatedAccount_signsInOnceSCIMHasVouchedForTheOldOne(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withID)
+	ann := c.employ("Ann Lee", "ann@acme.example")
+	c.scim = &entra
+	c.hire(ann)
+	c.want(ann.user, c.account(ann))
+	ann.id = seal.NewID()
+	c.announce(ann)
+	c.want(ann.user, c.account(ann))
+}
