@@ -28,18 +28,19 @@ func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Or
 	if err != nil {
 		return api.RefusedAccounts{}, err
 	}
-	all := slices.Collect(o.RefusedAccounts())
+	var all []api.RefusedAccount
+	for a := range o.RefusedAccounts() {
+		all = append(all, api.RefusedAccount{ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor})
+	}
 	for hold := range o.Holds() {
 		if hold.Declined && hold.Cause != directory.HoldDuplicate { // Owners must be able to take this answer back too.
-			all = append(all, &directory.RefusedAccount{ID: hold.ID, Email: hold.Account.Email, Created: hold.First})
+			all = append(all, api.RefusedAccount{ID: hold.ID, Email: hold.Account.Email, Created: hold.First.UTC(), Declined: true})
 		}
 	}
-	slices.SortFunc(all, func(a, b *directory.RefusedAccount) int { return cmp.Compare(a.ID, b.ID) })
-	rest := collections.Filter(slices.Values(all), func(a *directory.RefusedAccount) bool { return a.ID > after })
-	page, next := paging.TakePage(rest, size, func(a *directory.RefusedAccount) string { return a.ID })
-	return api.RefusedAccounts{NextPage: next, Accounts: collections.Map(page, func(a *directory.RefusedAccount) api.RefusedAccount {
-		return api.RefusedAccount{ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor}
-	})}, nil
+	slices.SortFunc(all, func(a, b api.RefusedAccount) int { return cmp.Compare(a.ID, b.ID) })
+	rest := collections.Filter(slices.Values(all), func(a api.RefusedAccount) bool { return a.ID > after })
+	page, next := paging.TakePage(rest, size, func(a api.RefusedAccount) string { return a.ID })
+	return api.RefusedAccounts{NextPage: next, Accounts: page}, nil
 }
 
 func (s *Service) allowAccount(ctx context.Context, call api.Call, _ api.None) (api.None, error) {

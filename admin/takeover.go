@@ -13,12 +13,12 @@ import (
 const maxTakeoverUsers = 100
 
 // allowTakeover lets SCIM take over users who have groups from sign-ins. The preview converts them on a copy of the view.
-func (s *Service) allowTakeover(ctx context.Context, call api.Call, in api.TakeoverConsent) (api.Takeover, error) {
+func (s *Service) allowTakeover(ctx context.Context, call api.Call, in api.TakeoverConsent) (api.TakeoverPreview, error) {
 	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
-		return api.Takeover{}, err
+		return api.TakeoverPreview{}, err
 	}
-	out := api.Takeover{DryRun: in.DryRun, Allowed: o.IdentityFacts().TakeoverAllowed || !in.DryRun}
+	out := api.TakeoverPreview{DryRun: in.DryRun, Allowed: o.IdentityFacts().TakeoverAllowed || !in.DryRun}
 	conversion := &command.ConvertUsers{To: directory.SourceSCIM}
 	for user := range o.UsersLosingGroupsInTakeover() {
 		if out.Count++; out.Count <= maxTakeoverUsers {
@@ -28,7 +28,7 @@ func (s *Service) allowTakeover(ctx context.Context, call api.Call, in api.Takeo
 	// The conversion is only a means to show the result, so it needs no permission to change owners.
 	result, next := s.Try(view, command.Command{Organization: o.Record().ID, Actor: call.Actor, Payload: conversion})
 	if err := result.Err(); err != nil {
-		return api.Takeover{}, err
+		return api.TakeoverPreview{}, err
 	}
 	after, _ := next.Organization(o.Record().ID)
 	for _, id := range conversion.IDs {

@@ -18,7 +18,7 @@ var takeoverPage = Page{
 	},
 }
 
-func previewTakeover(req *Request) (api.Takeover, error) {
+func previewTakeover(req *Request) (api.TakeoverPreview, error) {
 	return runOp(req, api.Do.AllowTakeover, api.TakeoverConsent{DryRun: true})
 }
 

@@ -15,7 +15,7 @@ type HoldOperations struct {
 	ListRefusedAccounts Operation[Paging, RefusedAccounts] `call:"GET /organizations/:id/refused-accounts" may:"owner people:read" doc:"List the accounts that an owner has refused"`
 	AllowAccount        Operation[None, None]              `call:"DELETE /organizations/:id/refused-accounts/:account" may:"owner people:write" doc:"Stop refusing an account" more:"The rules decide the account's next sign-in, which may be held again."`
 
-	AllowTakeover Operation[TakeoverConsent, Takeover] `call:"POST /organizations/:id/users/allow-takeover" may:"owner people:write" doc:"Let SCIM take over just-in-time users who have groups from sign-ins" more:"Such a user loses these groups when SCIM takes them over, so an owner must confirm it once. Until then, SCIM gets 409 for them."`
+	AllowTakeover Operation[TakeoverConsent, TakeoverPreview] `call:"POST /organizations/:id/users/allow-takeover" may:"owner people:write" doc:"Let SCIM take over just-in-time users who have groups from sign-ins" more:"Such a user loses these groups when SCIM takes them over, so an owner must confirm it once. Until then, SCIM gets 409 for them."`
 }
 
 // HoldQuery selects held sign-ins.
@@ -149,10 +149,11 @@ type NewLink struct {
 
 // RefusedAccount is an account that an owner has refused.
 type RefusedAccount struct {
-	ID      string    `json:"id"`
-	Email   string    `json:"email,omitempty" doc:"The address that the account sent. Omitted if it sent none, or after an erasure."`
-	Created time.Time `json:"created_at"`
-	Actor   string    `json:"actor,omitempty"`
+	ID       string    `json:"id"`
+	Email    string    `json:"email,omitempty" doc:"The address that the account sent. Omitted if it sent none, or after an erasure."`
+	Created  time.Time `json:"created_at"`
+	Actor    string    `json:"actor,omitempty"`
+	Declined bool      `json:"declined,omitempty" doc:"Whether the answer was different_person, and created no user. Such an account is refused only until it has a user, or its held sign-in expires."`
 }
 
 // RefusedAccounts is a page of refused accounts.
@@ -166,8 +167,8 @@ type TakeoverConsent struct {
 	DryRun bool `json:"dry_run" flag:"dry-run" usage:"list the affected users without allowing anything" doc:"Whether to list the affected users without allowing anything."`
 }
 
-// Takeover lists the just-in-time users whose groups from sign-ins end if SCIM takes them over.
-type Takeover struct {
+// TakeoverPreview lists the just-in-time users whose groups from sign-ins end if SCIM takes them over.
+type TakeoverPreview struct {
 	DryRun  bool           `json:"dry_run"`
 	Allowed bool           `json:"allowed" doc:"Whether an owner has confirmed the takeover."`
 	Count   int            `json:"count"`

@@ -227,7 +227,7 @@ func (t *transition) recordRefusals() {
 	for _, account := range t.after.resources["refused account"] {
 		id := account.id()
 		switch {
-		case t.refused[id] != nil:
+		case t.refused[id] != nil, account.getBool("declined"):
 		case t.refuses != nil:
 			t.refused[id], t.everRefused[id] = t.refuses, t.refuses
 		case t.deletedWithoutCopy && t.everRefused[id] != nil:

@@ -191,7 +191,7 @@ func newLinkCreateCommand(t *target) *cobra.Command {
 }
 
 func newAllowTakeoverCommand(t *target) *cobra.Command {
-	res := resource[api.Takeover]{target: t, table: func(takeover *api.Takeover) table {
+	res := resource[api.TakeoverPreview]{target: t, table: func(takeover *api.TakeoverPreview) table {
 		rows := [][]string{{"USER", "LOSES GROUPS", "TEAMS", "ROLES"}}
 		for _, u := range takeover.Users {
 			rows = append(rows, []string{
