@@ -162,6 +162,7 @@ var holdCauseTexts = map[directory.HoldCause]string{
 	directory.HoldOutsideDomains:    "The account's address is outside the organization's verified domains.",
 	directory.HoldDuplicate:         "Directory sync has given a user the name of the just-in-time user who has this account.",
 	directory.HoldChangedExternalID: "The user has another external ID than when they were deactivated.",
+	directory.HoldGoogleAccount:     "The Google Workspace sync has found an account that may be this user's.",
 }
 
 func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question) api.Hold {
@@ -189,7 +190,7 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 			out.Candidates = append(out.Candidates, s.toAPICandidate(o, o.UserIncludingDeleted(id), a))
 		}
 		out.SplitsUser = findReusedUser(o, q.hold) != nil
-		out.CreatesUser = out.SplitsUser || planNewUser(view, o, q.hold) != nil
+		out.CreatesUser = out.SplitsUser || q.cause == directory.HoldGoogleAccount || planNewUser(view, o, q.hold) != nil
 	}
 	if !slices.ContainsFunc(out.Candidates, func(c api.HoldCandidate) bool { return c.Role == string(directory.RoleOwner) }) {
 		out.Reference = q.reference()

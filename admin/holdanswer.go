@@ -71,8 +71,8 @@ func (s *Service) planSamePerson(
 		return nil, err
 	}
 	answer := newSamePersonCommand(view, o, q, user)
-	if link, ok := answer.(*command.LinkAccount); ok && link.Release != "" {
-		return answer, s.access.CheckNotLastOwner(o, call, link.Release)
+	if link, ok := answer.(*command.LinkAccount); ok && link.Release.User != "" {
+		return answer, s.access.CheckNotLastOwner(o, call, link.Release.User)
 	}
 	return answer, nil
 }
@@ -81,12 +81,15 @@ func newSamePersonCommand(view *state.View, o *state.Organization, q question, u
 	if q.hold == nil {
 		return &command.ConfirmUser{ID: user.ID, ExpectVersion: q.version}
 	}
+	if q.cause == directory.HoldGoogleAccount {
+		return &command.AnswerGoogleQuestion{ID: q.id, ExpectVersion: q.version, User: user.ID, UserVersion: user.Version}
+	}
 	connection, _ := o.Connection(q.hold.Connection)
 	link := match.LinkTo(view, connection, new(match.IdentityOf(&q.hold.HeldAccount)), user)
 	link.HoldVersion = q.version
 	if q.cause == directory.HoldDuplicate && user.ID != q.hold.Candidates[1] {
 		duplicate, _ := o.User(q.hold.Candidates[1])
-		link.Release, link.ReleaseVersion = duplicate.ID, duplicate.Version
+		link.Release = command.Release{User: duplicate.ID, Version: duplicate.Version}
 	}
 	return link
 }
@@ -152,7 +155,7 @@ func planNewUser(view *state.View, o *state.Organization, hold *directory.Hold) 
 		return nil // The account has a user of its own.
 	}
 	// Only the identity provider can free the address of an active user whom it manages. It then provisions the newcomer too.
-	if holder := findHolder(o, hold.Account.Email); holder != nil && holder.Source == directory.SourceSCIM && holder.IsActiveAtSource() {
+	if holder := findHolder(o, hold.Account.Email); holder != nil && o.IsManagedByProvider(holder) && holder.IsActiveAtSource() {
 		return nil
 	}
 	connection, _ := o.Connection(hold.Connection)
@@ -176,33 +179,43 @@ func (s *Service) planDifferentPerson(
 		split := &command.ConfirmUser{ID: user.ID, ExpectVersion: user.Version, NewID: directory.ResourceID(s.deps.NewID())}
 		return split, s.access.CheckNotLastOwner(o, call, user.ID)
 	}
+	holder := findHolder(o, q.hold.Account.Email)
+	if q.cause == directory.HoldGoogleAccount {
+		if holder != nil && !slices.Contains(q.hold.Candidates, holder.ID) {
+			holder = nil // That user is another account's, and the runs rename or remove them.
+		}
+		release, err := s.planRelease(o, call, holder, in)
+		return &command.AnswerGoogleQuestion{ID: q.id, ExpectVersion: q.version, Release: release}, err
+	}
 	link := planNewUser(view, o, q.hold)
 	if link == nil {
 		return &command.DeclineHold{ID: q.id, ExpectVersion: q.version}, nil
 	}
-	link.User, link.HoldVersion = directory.ResourceID(s.deps.NewID()), q.version
-	holder := findHolder(o, q.hold.Account.Email)
+	release, err := s.planRelease(o, call, holder, in)
+	link.User, link.HoldVersion, link.Release = directory.ResourceID(s.deps.NewID()), q.version, release
+	return link, err
+}
+
+// planRelease frees the address of a holder, who may be nil, in the way that the answer has chosen.
+func (s *Service) planRelease(o *state.Organization, call api.Call, holder *directory.User, in *api.HoldAnswer) (command.Release, error) {
 	if holder == nil {
-		return link, nil
+		return command.Release{}, nil
 	}
-	link.Release, link.ReleaseVersion = holder.ID, holder.Version
+	release := command.Release{User: holder.ID, Version: holder.Version}
 	if in.DeleteHolder == (in.HolderEmail != "") {
-		return nil, directory.Errorf(directory.KindConflict, "holder_email",
+		return release, directory.Errorf(directory.KindConflict, "holder_email",
 			"%s has this address; either give that user another address, or delete that user", holder.UserName)
 	}
 	if in.DeleteHolder {
-		return link, s.access.CheckNotLastOwner(o, call, holder.ID)
+		return release, s.access.CheckNotLastOwner(o, call, holder.ID)
 	}
 	change, err := s.buildUserChange(o, call, holder, &api.UserChange{DisplayName: holder.DisplayName, Email: in.HolderEmail})
-	move, ok := change.(*command.MoveUser)
-	if err == nil && !ok {
+	if move, ok := change.(*command.MoveUser); ok {
+		release.To = &move.UserFields
+	} else if err == nil {
 		err = directory.Errorf(directory.KindInvalid, "holder_email", "this email address is already in use in the organization")
 	}
-	if err != nil {
-		return nil, err
-	}
-	link.ReleaseTo = &move.UserFields
-	return link, nil
+	return release, err
 }
 
 // findHolder returns a user whose user name or primary address is a case-folded address, or nil.
@@ -247,6 +260,8 @@ func (s *Service) previewAnswer(call api.Call, view *state.View, answer command.
 		return describeConfirmation(before, after, answer), nil
 	case *command.LinkAccount:
 		return describeLink(before, next, after, answer, id)
+	case *command.AnswerGoogleQuestion:
+		return describeGoogleAnswer(before, next, after, answer, id), nil
 	}
 	return api.HoldAnswered{}, nil
 }
@@ -289,11 +304,8 @@ func describeLink(
 	case user.Active && !out.SignsIn:
 		return out, directory.Errorf(directory.KindConflict, "user",
 			"directory sync manages this user for another account, so this account could not sign in")
-	case c.ReleaseTo != nil:
-		out.Renamed = string(c.Release)
-	default:
-		out.Deleted = string(c.Release)
 	}
+	out.Renamed, out.Deleted = describeRelease(c.Release)
 	ended := slices.Collect(before.LinksOf(c.User))
 	for _, subject := range append([]string{c.Subject}, c.Retires...) {
 		if link, ok := before.Link(c.Connection, connection.Issuer, subject); ok && link.User != c.User {
@@ -306,4 +318,31 @@ func describeLink(
 		}
 	}
 	return out, nil
+}
+
+func describeRelease(r command.Release) (renamed, deleted string) {
+	if r.To != nil {
+		return string(r.User), ""
+	}
+	return "", string(r.User)
+}
+
+// describeGoogleAnswer names no user for the answer "different person", because only the next run creates one.
+func describeGoogleAnswer(
+	before *state.Organization, next *state.View, after *state.Organization, a *command.AnswerGoogleQuestion, id *match.Identity,
+) (out api.HoldAnswered) {
+	hold, _ := before.Hold(a.ID)
+	out.Renamed, out.Deleted = describeRelease(a.Release)
+	if user, ok := after.User(a.User); ok {
+		connection, _ := after.Connection(hold.Connection)
+		out.User, out.UserName, out.SignsIn = string(user.ID), user.UserName, match.Decide(next, connection, id).Refusal == 0
+	}
+	for _, user := range slices.Compact(slices.Sorted(slices.Values(append([]directory.ResourceID{a.User}, hold.Candidates...)))) {
+		for link := range before.LinksOf(user) {
+			if _, isKept := after.Link(link.Connection, link.Issuer, link.Subject); !isKept {
+				out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
+			}
+		}
+	}
+	return out
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -85,7 +86,7 @@ func (s *Service) moveAccount(
 		if err := s.access.CheckNotLastOwner(o, call, duplicate.ID); err != nil {
 			return api.HoldAnswered{}, err
 		}
-		link.Release, link.ReleaseVersion = duplicate.ID, duplicate.Version
+		link.Release = command.Release{User: duplicate.ID, Version: duplicate.Version}
 	}
 	return s.applyAnswer(ctx, call, view, link, &id, in.DryRun)
 }

@@ -359,7 +359,7 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 			return userNotFoundError(id)
 		case u.Source == directory.SourceRoot:
 			return directory.Errorf(directory.KindConflict, "", "the root user cannot be deleted")
-		case isManagedByIdP(o, u.Source, u.ExternalID):
+		case isManagedByIdP(o, u):
 			return directory.Errorf(directory.KindConflict, "",
 				"cannot delete a user who is managed by the organization's identity provider. Delete the user at the identity provider, or convert the account to an invited user first")
 		}
@@ -372,11 +372,16 @@ func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDele
 	})
 }
 
-// isManagedByIdP reports whether a user or group can be changed only by the identity provider. While SCIM is off, provisioned users
-// and groups can be changed manually. So can those that a sync with Google has not taken over, because nothing else could.
-func isManagedByIdP(o *state.Organization, source directory.Source, externalID string) bool {
+// isManagedByIdP reports whether a user can be changed only by the identity provider. While SCIM is off, provisioned users can be
+// changed manually. So can those that a sync with Google has not taken over, because nothing else could.
+func isManagedByIdP(o *state.Organization, user *directory.User) bool {
+	return o.Record().SCIM != directory.SCIMOff && o.IsManagedByProvider(user)
+}
+
+// isGroupManagedByIdP is isManagedByIdP for a group.
+func isGroupManagedByIdP(o *state.Organization, group *directory.Group) bool {
 	_, readsGoogle := o.GoogleSync()
-	return source == directory.SourceSCIM && o.Record().SCIM != directory.SCIMOff && (!readsGoogle || o.IsSyncedFromGoogle(externalID))
+	return group.Source == directory.SourceSCIM && o.Record().SCIM != directory.SCIMOff && (!readsGoogle || o.IsSyncedFromGoogle(group.ExternalID))
 }
 
 // deleteGroup deletes a provisioned group after SCIM has been turned off. The error is KindConflict if SCIM is not off.
@@ -385,7 +390,7 @@ func (s *Service) deleteGroup(ctx context.Context, call api.Call, o *state.Organ
 	switch {
 	case !ok:
 		return api.None{}, ledger.NotFoundError("group", call.ID)
-	case isManagedByIdP(o, group.Source, group.ExternalID):
+	case isGroupManagedByIdP(o, group):
 		return api.None{}, directory.Errorf(directory.KindConflict, "",
 			"this group is managed by %s; delete it at the identity provider, or remove it from the group mappings",
 			o.Record().PrincipalName())

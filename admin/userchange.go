@@ -22,7 +22,7 @@ func (s *Service) updateUser(ctx context.Context, call api.Call, in api.Patch[ap
 		if !ok {
 			return userNotFoundError(id)
 		}
-		if isManagedByIdP(o, u.Source, u.ExternalID) {
+		if isManagedByIdP(o, u) {
 			return directory.Errorf(directory.KindConflict, "",
 				"this user is managed by %s; change the user at the identity provider", o.Record().PrincipalName())
 		}

@@ -23,7 +23,7 @@ func (s *Service) checkCanSetActive(o *state.Organization, call api.Call, u *dir
 	// If the identity provider deactivated a user, activating another user with the same email address would bypass
 	// that deactivation.
 	for other := range o.UsersByEmail(u.Email()) {
-		if !other.IsActiveAtSource() && isManagedByIdP(o, other.Source, other.ExternalID) {
+		if !other.IsActiveAtSource() && isManagedByIdP(o, other) {
 			return directory.Errorf(directory.KindConflict, "active",
 				"this email address also belongs to the deactivated user %s; reactivate that user at the identity provider",
 				other.UserName)

@@ -185,6 +185,8 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindRemindHolds:   orgHandler(remindHolds),
 	command.KindAllowTakeover: orgHandler(allowTakeover),
 	command.KindNoteNewIDs:    orgHandler(noteNewIDs),
+
+	command.KindAnswerGoogleQuestion: orgHandler(answerGoogleQuestion),
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.

@@ -66,25 +66,30 @@ func disconnectGoogle(tx *txn, o *state.Organization, _ *command.DisconnectGoogl
 		return command.Result{}, refusal
 	}
 	state.GoogleSyncs.Delete(o, sync)
+	o.DropGoogleBindings()
 	tx.audit("google.disconnected", "", sync.Customer)
 	return tx.resultForChange(sync.Created), nil
 }
 
 func selectGoogle(tx *txn, o *state.Organization, s *command.SelectGoogle) (command.Result, *directory.Error) {
 	next, refusal := copyGoogleSync(o, s.ExpectVersion)
-	if refusal != nil || next.Everybody == s.Everybody && slices.Equal(next.Groups, s.Groups) {
+	if refusal != nil {
 		return command.Result{}, refusal
+	}
+	if next.Everybody == s.Everybody && slices.Equal(next.Groups, s.Groups) && slices.Equal(next.Patterns, s.Patterns) {
+		return command.Result{}, nil
 	}
 	tx.audit("google.selection_changed", "", "", auditDiff(tx, &next.GoogleSelection, &s.GoogleSelection, googleSelectionAuditValues)...)
 	next.GoogleSelection, next.Approved = s.GoogleSelection, ""
 	next.Report.Plan, next.Report.Waiting = "", directory.GoogleChanges{}
-	next.Report.Findings[directory.FoundLosingAccess] = directory.GoogleFindings{}
-	next.Report.Findings[directory.FoundReturning] = directory.GoogleFindings{}
+	for _, kind := range directory.GooglePlanFindings {
+		next.Report.Findings[kind] = directory.GoogleFindings{}
+	}
 	return tx.putGoogleSettings(o, next), nil
 }
 
 func googleSelectionAuditValues(s *directory.GoogleSelection) []auditValue {
-	return []auditValue{boolValue("everybody", s.Everybody), listValue("groups", s.Groups)}
+	return []auditValue{boolValue("everybody", s.Everybody), listValue("groups", s.Groups), listValue("patterns", s.Patterns)}
 }
 
 func requestGoogleRun(tx *txn, o *state.Organization, r *command.RequestGoogleRun) (command.Result, *directory.Error) {
@@ -121,6 +126,16 @@ func beginGoogleRun(tx *txn, o *state.Organization, b *command.BeginGoogleRun) (
 	next, refusal := copyGoogleSync(o, b.ExpectVersion)
 	if refusal != nil {
 		return command.Result{}, refusal
+	}
+	if slices.ContainsFunc(b.Bindings, func(binding directory.GoogleBinding) bool { return !canBindGoogleAccount(o, binding) }) {
+		return command.Result{}, directory.Errorf(directory.KindStale, "", "this run of the Google Workspace sync has ended")
+	}
+	for _, binding := range b.Bindings {
+		bindGoogleAccount(o, binding.Account, binding.User, directory.HoldSettled)
+	}
+	tx.updateGoogleQuestions(o, b)
+	if b.Removed > 0 {
+		next.Removals = next.WithRemovals(tx.now, b.Removed)
 	}
 	for _, mark := range b.Marks {
 		account := o.GoogleAccountByKey(mark.Key)

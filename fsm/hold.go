@@ -41,7 +41,7 @@ func checkHold(o *state.Organization, h *command.HoldSignIn) *directory.Error {
 	connection, ok := o.Connection(h.Connection)
 	isCurrent := ok && connection.Version == h.ConnectionVersion && connection.Issuer == h.Issuer
 	isErased := func(id directory.ResourceID) bool { return o.UserIncludingDeleted(id) == nil }
-	hasCause := h.Cause != 0 && h.Cause < directory.HoldChangedExternalID
+	hasCause := h.Cause != 0 && h.Cause != directory.HoldChangedExternalID && h.Cause <= directory.HoldGoogleAccount
 	hasCandidates := len(h.Candidates) > 0 && len(h.Candidates) <= directory.MaxHoldCandidates &&
 		(h.Cause != directory.HoldDuplicate || len(h.Candidates) == 2)
 	switch {
@@ -101,6 +101,9 @@ func (tx *txn) refuseAccount(o *state.Organization, hold *directory.Hold) (comma
 		tx.state.DeleteSessionsOf(o, user.Number, func(s *directory.Session) bool { return s.Connection == link.Connection })
 	}
 	o.EndHold(hold, directory.HoldRefused)
+	if hold.Cause == directory.HoldGoogleAccount {
+		tx.restartGoogleRun(o)
+	}
 	tx.audit("account.refused", id, hold.Cause.String())
 	return tx.resultForChange(tx.now), nil
 }

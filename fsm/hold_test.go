@@ -144,7 +144,7 @@ func TestLinkAccount_changesNothingIfTheAddressStaysTaken(t *testing.T) {
 	})
 	link := &command.LinkAccount{Connection: "connection", Subject: "new", User: userID(1), Create: true, Profile: new(testUserFields(0, true))}
 	l.mustReject("acme", link, directory.KindConflict)
-	link.Release = userID(0)
+	link.Release.User = userID(0)
 	l.mustReject("acme", link, directory.KindConflict) // SCIM manages the active holder.
 	l.provision(0, "", false)
 	l.mustApply("acme", link)

@@ -202,6 +202,9 @@ func deleteAccountLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (
 
 // unlink ends the selected links of a user, and contradicts the selected retired links. It reports whether any were selected.
 func (tx *txn) unlink(o *state.Organization, user *directory.User, current, retired func(*directory.Link) bool) (changed bool) {
+	if link, binding := o.GoogleLinkOf(user.ID), o.GoogleAccountOf(user); link != nil && link.Subject == binding && current(link) {
+		o.UnbindGoogleUser(user.ID) // The binding may rest on this link alone.
+	}
 	for _, r := range o.RetiredLinksOf(user.ID) {
 		changed = retired(&r.Link) && o.ContradictRetiredLink(r, directory.RetiredByCaller) || changed
 	}

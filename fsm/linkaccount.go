@@ -26,7 +26,7 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 		return command.Result{}, refusal
 	}
 	// This is the last step that can refuse.
-	if refusal := tx.releaseUser(o, c); refusal != nil {
+	if refusal := tx.releaseUser(o, &c.Release); refusal != nil {
 		return command.Result{}, refusal
 	}
 	user, outcome := tx.prepareLinkedUser(o, c)
@@ -42,6 +42,9 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 	if hold, ok := o.HoldOf(c.Connection, c.Subject); ok {
 		o.EndHold(hold, outcome)
 	}
+	if link.Issuer == directory.GoogleIssuer && tx.storesGoogleBindings(o) {
+		tx.rebindGoogleAccount(o, link.Subject, user)
+	}
 	tx.audit("user.linked", string(user.ID), string(c.Connection))
 	return tx.resultForChange(tx.now), nil
 }
@@ -51,13 +54,13 @@ func (tx *txn) checkLinkedUser(o *state.Organization, connection *directory.Conn
 	user, exists := o.User(c.User)
 	link, isLinked := o.Link(connection.ID, connection.Issuer, c.Subject)
 	switch {
-	case c.Subject == "" || c.Release == c.User || (c.Create && c.Profile == nil):
+	case c.Subject == "" || c.Release.User == c.User || (c.Create && c.Profile == nil):
 		return directory.Errorf(directory.KindInvalid, "", "the link is not valid")
 	case c.Create:
 		return tx.checkHeldNewcomer(o, connection, c)
 	case !exists:
 		return directory.Errorf(directory.KindNotFound, "", "user %q not found", c.User)
-	case c.Release != "" && o.HasBlock(c.Release), isLinked && link.User != user.ID && o.HasBlock(link.User):
+	case c.Release.User != "" && o.HasBlock(c.Release.User), isLinked && link.User != user.ID && o.HasBlock(link.User):
 		return directory.Errorf(directory.KindConflict, "", "the account belongs to a blocked user; unblock that user first")
 	case user.Source == directory.SourceRoot:
 		return directory.Errorf(directory.KindConflict, "user", "the root user cannot be linked to an account")
@@ -76,31 +79,31 @@ func (tx *txn) checkHeldNewcomer(o *state.Organization, connection *directory.Co
 		return directory.Errorf(directory.KindConflict, "id", "ID %s is already used by another user or group", c.User)
 	}
 	inUse := directory.Errorf(directory.KindConflict, "email", "this email address is already in use in the organization")
-	if c.ReleaseTo != nil && (user.HasEmailAddress(c.ReleaseTo.UserNameKey) || slices.Contains(c.ReleaseTo.Emails, user.Email())) {
+	if c.Release.To != nil && (user.HasEmailAddress(c.Release.To.UserNameKey) || slices.Contains(c.Release.To.Emails, user.Email())) {
 		return inUse
 	}
 	for other := range o.UsersByEmail(user.Email()) {
-		if other.ID != c.Release && other.HasEmailAddress(user.Email()) {
+		if other.ID != c.Release.User && other.HasEmailAddress(user.Email()) {
 			return inUse
 		}
 	}
-	if refusal := checkUserNameAvailable(o, c.Profile, c.Release); refusal != nil {
+	if refusal := checkUserNameAvailable(o, c.Profile, c.Release.User); refusal != nil {
 		return refusal
 	}
 	return tx.checkRootEmailNotReused(o, nil, user)
 }
 
 // releaseUser renames or deletes the user who is in the way, if there is one.
-func (tx *txn) releaseUser(o *state.Organization, c *command.LinkAccount) (refusal *directory.Error) {
-	switch user, exists := o.User(c.Release); {
-	case c.Release == "":
+func (tx *txn) releaseUser(o *state.Organization, r *command.Release) (refusal *directory.Error) {
+	switch user, exists := o.User(r.User); {
+	case r.User == "":
 		return nil
-	case exists && user.Source == directory.SourceSCIM && (user.IsActiveAtSource() || c.ReleaseTo != nil):
+	case exists && o.IsManagedByProvider(user) && (user.IsActiveAtSource() || r.To != nil):
 		return directory.Errorf(directory.KindConflict, "", "user %s must be changed at the identity provider", user.ID)
-	case c.ReleaseTo != nil:
-		_, refusal = changeUserEmail(tx, o, &command.MoveUser{ID: c.Release, ExpectVersion: c.ReleaseVersion, UserFields: *c.ReleaseTo})
+	case r.To != nil:
+		_, refusal = changeUserEmail(tx, o, &command.MoveUser{ID: r.User, ExpectVersion: r.Version, UserFields: *r.To})
 	default:
-		_, refusal = deleteUser(tx, o, &command.DeleteUser{ID: c.Release, ExpectVersion: c.ReleaseVersion, KeepInvitations: true})
+		_, refusal = deleteUser(tx, o, &command.DeleteUser{ID: r.User, ExpectVersion: r.Version, KeepInvitations: true})
 	}
 	if refusal == nil {
 		tx.flushAuditRow()

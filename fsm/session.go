@@ -44,6 +44,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	}
 	row := directory.SignIn{Measures: cmd.Measures, Rule: cmd.Rule, Linked: tx.applySignInLink(o, cmd)}
 	settleHold(o, cmd.Connection, cmd.Subject)
+	tx.bindSignedInAccount(o, user, cmd)
 	if row.Linked {
 		row.Evidence = cmd.Link.Evidence
 	}

@@ -51,6 +51,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	}
 	tx.restrict(o, nil, user)
 	o.PutUser(nil, user)
+	tx.bindProvisionedUser(o, user)
 	if c.ReferenceID != "" {
 		o.PutReference(directory.Reference{
 			Kind: directory.ReferenceUser, ID: strings.Clone(string(user.ID)), Value: strings.Clone(c.ReferenceID),
@@ -135,6 +136,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
 	o.PutUser(old, next)
+	tx.bindProvisionedUser(o, next)
 	tx.releaseFormerNames(o, old)
 	tx.subject = userSyncSubject(next, u.Attributes)
 	if next.Source == directory.SourceInvited && next.Email() != old.Email() && tx.state.Level() >= command.Level15 {

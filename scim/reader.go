@@ -23,21 +23,7 @@ func IfVersion(version uint64) Conditions { return Conditions{IfMatch: etag(vers
 
 // Adopt hands a user of any source over to the identity provider, and sets its externalId and status. The user keeps its ID and its
 // other attributes. The error has KindStale if the user has changed.
-func (e *Engine) Adopt(ctx context.Context, a Actor, user *directory.User, externalID string, active bool) (Response, error) {
-	return e.reassign(ctx, a, user, reassignment{externalID: externalID, active: active, adopt: true})
-}
-
-// SetExternalID is like Adopt, but the user also keeps its source and its status.
-func (e *Engine) SetExternalID(ctx context.Context, a Actor, user *directory.User, externalID string) (Response, error) {
-	return e.reassign(ctx, a, user, reassignment{externalID: externalID, active: user.IsActiveAtSource()})
-}
-
-type reassignment struct {
-	externalID    string
-	active, adopt bool
-}
-
-func (e *Engine) reassign(ctx context.Context, a Actor, user *directory.User, to reassignment) (resp Response, err error) {
+func (e *Engine) Adopt(ctx context.Context, a Actor, user *directory.User, externalID string, active bool) (resp Response, err error) {
 	r := e.newRequest(a, directory.SyncPut, opReplace, Users)
 	defer r.finish(&resp, &err)
 	r.id, r.name = string(user.ID), user.UserName
@@ -46,7 +32,7 @@ func (e *Engine) reassign(ctx context.Context, a Actor, user *directory.User, to
 	if err != nil {
 		return Response{}, err
 	}
-	next["externalId"], next["active"] = to.externalID, to.active
+	next["externalId"], next["active"] = externalID, active
 	fields, err := a.types.toUserFields(next, user)
 	if err != nil {
 		return Response{}, err
@@ -54,7 +40,7 @@ func (e *Engine) reassign(ctx context.Context, a Actor, user *directory.User, to
 	if r.note.Changes, err = findChangedAttributes(a.types.byKind[Users], current, next); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(r.note.Changes, user.IsActiveAtSource(), to.active)
-	_, err = r.propose(ctx, &command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: fields, Adopt: to.adopt})
+	r.note.Changes = r.withStatusTransition(r.note.Changes, user.IsActiveAtSource(), active)
+	_, err = r.propose(ctx, &command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: fields, Adopt: true})
 	return Response{Status: statusNoContent}, err
 }

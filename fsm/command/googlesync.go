@@ -42,15 +42,20 @@ func (r *RequestGoogleRun) fields(f wire.Fields) {
 	wire.List(f, &r.Readmit, func(f wire.Fields, key *directory.Hash) { f.Fixed(key[:]) })
 }
 
-// MaxGoogleMarks is the maximum number of marks in one command.
+// MaxGoogleMarks is the maximum number of marks, and of bindings, in one command.
 const MaxGoogleMarks = 2000
 
 // BeginGoogleRun makes a run the only one that may write, unless another has begun or reported since it started to read. A run
-// repeats the command to store more marks.
+// repeats the command to store more marks. It fails with KindStale if a binding contradicts a stored one.
 type BeginGoogleRun struct {
 	ExpectVersion uint64
 	Run           string // the SyncNote.Request of the run's writes
 	Marks         []GoogleMark
+
+	Bindings  []directory.GoogleBinding
+	Questions []HoldSignIn // each with the cause directory.HoldGoogleAccount
+	Settled   []string     // the IDs of the questions that no longer arise
+	Removed   uint32       // the users from whom the run is about to take access without an approval
 }
 
 // GoogleMark records that a run manages a user or group; see directory.GoogleAccount.
@@ -70,6 +75,31 @@ func (b *BeginGoogleRun) fields(f wire.Fields) {
 		f.Bool(&m.Absent)
 		f.Later(wire.Level21, func(f wire.Fields) { f.Bool(&m.Excluded) })
 	})
+	f.Later(wire.Level25, func(f wire.Fields) {
+		wire.List(f, &b.Bindings, record.GoogleBinding)
+		wire.List(f, &b.Questions, func(f wire.Fields, question *HoldSignIn) { question.fields(f) })
+		wire.TextList(f, &b.Settled)
+		wire.Uint(f, &b.Removed)
+	})
+}
+
+// AnswerGoogleQuestion answers a hold with the cause directory.HoldGoogleAccount, and requests a run. It never activates a user.
+type AnswerGoogleQuestion struct {
+	ID            string
+	ExpectVersion uint64
+	// User is whose account it is. If it is empty, the account is none of the candidates', and Release frees its address.
+	User        directory.ResourceID
+	UserVersion uint64
+	Release     Release
+}
+
+func (*AnswerGoogleQuestion) Kind() Kind { return KindAnswerGoogleQuestion }
+func (a *AnswerGoogleQuestion) fields(f wire.Fields) {
+	wire.Text(f, &a.ID)
+	wire.Uint(f, &a.ExpectVersion)
+	wire.Text(f, &a.User)
+	wire.Uint(f, &a.UserVersion)
+	a.Release.fields(f)
 }
 
 // ReportGoogleRun ends a run.

@@ -64,10 +64,20 @@ type LinkAccount struct {
 	Create  bool
 	Profile *UserFields
 
-	// Release is another user who is in the way, or empty. That user gets ReleaseTo, or is deleted if ReleaseTo is nil.
-	Release        directory.ResourceID
-	ReleaseVersion uint64
-	ReleaseTo      *UserFields
+	Release Release
+}
+
+// Release renames or deletes a user who is in the way. The zero value does nothing.
+type Release struct {
+	User    directory.ResourceID
+	Version uint64
+	To      *UserFields // nil deletes the user
+}
+
+func (r *Release) fields(f wire.Fields) {
+	wire.Text(f, &r.User)
+	wire.Uint(f, &r.Version)
+	wire.Optional(f, &r.To, (*UserFields).fields)
 }
 
 func (*LinkAccount) Kind() Kind { return KindLinkAccount }
@@ -84,9 +94,7 @@ func (l *LinkAccount) fields(f wire.Fields) {
 	wire.Uint(f, &l.UserVersion)
 	f.Bool(&l.Create)
 	wire.Optional(f, &l.Profile, (*UserFields).fields)
-	wire.Text(f, &l.Release)
-	wire.Uint(f, &l.ReleaseVersion)
-	wire.Optional(f, &l.ReleaseTo, (*UserFields).fields)
+	l.Release.fields(f)
 }
 
 // RemindHolds sends the owners an email about their open questions, unless they got one within directory.HoldReminderInterval.

@@ -45,7 +45,7 @@ var level25Samples = []command.Payload{
 	&command.LinkAccount{
 		Connection: "google", ConnectionVersion: 4, Subject: "id:1", Retires: []string{"name:dlee"}, HoldVersion: 5, User: "newcomer",
 		UserVersion: 6, Create: true, Profile: sampleProfile("dan@acme.example", "", true),
-		Release: "holder", ReleaseVersion: 7, ReleaseTo: sampleProfile("dan.lee@acme.example", "", true),
+		Release: command.Release{User: "holder", Version: 7, To: sampleProfile("dan.lee@acme.example", "", true)},
 	},
 	&command.AllowTakeover{},
 	&command.NoteNewIDs{Client: directory.Client{Connection: "google", Issuer: directory.GoogleIssuer, ClientID: "client"}},

@@ -208,6 +208,8 @@ var table = [...]kindInfo{
 	KindRemindHolds:   {"remind_holds", wire.Level25, neverRevokes, newPayload[RemindHolds]},
 	KindAllowTakeover: {"allow_takeover", wire.Level25, neverRevokes, newPayload[AllowTakeover]},
 	KindNoteNewIDs:    {"note_new_ids", wire.Level25, neverRevokes, newPayload[NoteNewIDs]},
+
+	KindAnswerGoogleQuestion: {"answer_google_question", wire.Level25, alwaysRevokes, newPayload[AnswerGoogleQuestion]},
 }
 
 // AllKinds returns all known kinds.

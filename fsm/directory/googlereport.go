@@ -1,6 +1,9 @@
 package directory
 
-// GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID, so an erasure leaves nothing in it.
+import "slices"
+
+// GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID, and to accounts by a hash, so an erasure
+// leaves nothing in it.
 type GoogleReport struct {
 	Requests uint32 // GoogleSync.Requests at the start of the run
 	Failure  GoogleFailure
@@ -9,6 +12,33 @@ type GoogleReport struct {
 	Applied, Waiting GoogleChanges
 	Findings         [NumGoogleFindings]GoogleFindings
 	Rejected         []string // fingerprints of rejected writes, which are not repeated
+
+	// Held has a GoogleHeldKey for each removal and each match by address that the plan consists of, up to MaxGoogleHeld.
+	Held          []byte
+	Error         GoogleError // what Google responded, if that is the cause of Failure
+	Administrator ResourceID  // the user of whoever consented, if a run has found one
+}
+
+// GoogleHeldKey identifies one change that waits for an owner.
+type GoogleHeldKey [8]byte
+
+// MaxGoogleHeld keeps a report within the size of a command.
+const MaxGoogleHeld = 50_000
+
+// GoogleError is Google's own account of a failed request.
+type GoogleError struct {
+	Status uint16 // 0 if there was no response
+	Reason string
+}
+
+// WithoutLevel25 returns the report without what earlier levels cannot store.
+func (r GoogleReport) WithoutLevel25() GoogleReport {
+	r.Held, r.Error, r.Administrator, r.Findings[FoundMatched] = nil, GoogleError{}, "", GoogleFindings{}
+	for kind, found := range r.Findings {
+		ids := slices.DeleteFunc(slices.Clone(found.IDs), func(id string) bool { return id == "" })
+		r.Findings[kind] = GoogleFindings{Count: found.Count, IDs: ids}
+	}
+	return r
 }
 
 // GoogleFailure says why a run was incomplete. The values are stored and must not be renumbered.
@@ -78,19 +108,25 @@ const (
 	FoundUnreadableGroup                      // a Google group that is selected or awaits deletion, and could not be read
 	FoundDeletedGroup                         // a selected group that Google no longer has
 	FoundUnmanagedGroup                       // a provisioned group that no run manages, listed by its own ID
+	FoundMatched                              // a user whom the first plan binds to the account with their address
 	NumGoogleFindings
 )
 
 var googleFindingNames = [NumGoogleFindings]string{
 	"suspended_has_access", "loses_access", "returns", "unconfirmed", "conflict", "kept_out", "unknown_to_google", "rejected",
-	"group_conflict", "unreadable_group", "deleted_group", "unmanaged_group",
+	"group_conflict", "unreadable_group", "deleted_group", "unmanaged_group", "matched_by_address",
 }
 
 // String returns the name of the kind in the API.
 func (f GoogleFinding) String() string { return enumName(f, googleFindingNames[:]) }
 
+// GooglePlanFindings are the kinds that describe the changes that wait.
+var GooglePlanFindings = []GoogleFinding{FoundLosingAccess, FoundReturning, FoundMatched}
+
 // IsAboutGroups reports whether the IDs of such findings are those of groups, and not of users.
-func (f GoogleFinding) IsAboutGroups() bool { return f >= FoundGroupConflict }
+func (f GoogleFinding) IsAboutGroups() bool {
+	return f >= FoundGroupConflict && f <= FoundUnmanagedGroup
+}
 
 // MaxGoogleFindings is the maximum number of IDs that a report holds for each kind of finding.
 const MaxGoogleFindings = 100
@@ -98,12 +134,29 @@ const MaxGoogleFindings = 100
 // GoogleFindings holds the findings of one kind.
 type GoogleFindings struct {
 	Count uint32
-	IDs   []string
+	IDs   []string // an ID is empty for an account without a user
+	// Subjects has an entry for each ID. It is empty in a report from below level 25.
+	Subjects []GoogleSubject
 }
 
-// Add counts a finding. The ID is empty for a person who has no user.
-func (f *GoogleFindings) Add(id string) {
-	if f.Count++; id != "" && len(f.IDs) < MaxGoogleFindings {
-		f.IDs = append(f.IDs, id)
+// GoogleSubject is what a finding concerns at Google. Either field may be zero.
+type GoogleSubject struct {
+	Account   Hash // see GoogleKey
+	GroupName string
+}
+
+// Add counts a finding.
+func (f *GoogleFindings) Add(id string, subject GoogleSubject) {
+	if f.Count++; len(f.IDs) < MaxGoogleFindings {
+		f.Subjects = append(f.Subjects, make([]GoogleSubject, len(f.IDs)-len(f.Subjects))...)
+		f.IDs, f.Subjects = append(f.IDs, id), append(f.Subjects, subject)
 	}
+}
+
+// Subject returns the subject of the finding with the given index in IDs.
+func (f *GoogleFindings) Subject(i int) GoogleSubject {
+	if i < len(f.Subjects) {
+		return f.Subjects[i]
+	}
+	return GoogleSubject{}
 }

@@ -1,10 +1,6 @@
 package directory
 
-import (
-	"crypto/sha256"
-
-	"domicile/internal/seal"
-)
+import "domicile/internal/seal"
 
 const (
 	// GoogleIssuer is the issuer of every Google account.
@@ -18,6 +14,8 @@ const (
 	MaxGoogleGroups = 2000
 	// GoogleFailurePeriod is how long runs may fail until that is a problem.
 	GoogleFailurePeriod = 120 * minute
+	// GoogleRemovalWindow is how long a removal that nobody has approved counts toward the thresholds.
+	GoogleRemovalWindow = day
 )
 
 // GoogleSync is an organization's link to its Google Workspace directory, which the leader reads in place of receiving SCIM requests.
@@ -34,11 +32,40 @@ type GoogleSync struct {
 
 	Report       GoogleReport
 	LastRun      Time
-	FailingSince Time           // the first of the runs that have failed in a row, or 0
-	Notified     GoogleProblems // the current problems about which an email was sent
+	FailingSince Time             // the first of the runs that have failed in a row, or 0
+	Notified     GoogleProblems   // the current problems about which an email was sent
+	Removals     []GoogleRemovals // oldest first
 
 	Created Time
 	Version uint64 // changes with everything that outdates a run in progress
+}
+
+// GoogleRemovals counts the users from whom runs have taken access without an approval.
+type GoogleRemovals struct {
+	At    Time
+	Users uint32
+}
+
+// RecentRemovals returns the number of users who have lost access without an approval within GoogleRemovalWindow.
+func (s *GoogleSync) RecentRemovals(now Time) (users int) {
+	for _, r := range s.Removals {
+		if now < r.At+GoogleRemovalWindow {
+			users += int(r.Users)
+		}
+	}
+	return users
+}
+
+// WithRemovals returns the recent removals and a further one. Those of the same ten minutes share an entry, which bounds the list.
+func (s *GoogleSync) WithRemovals(now Time, users uint32) (recent []GoogleRemovals) {
+	for _, r := range s.Removals {
+		if r.At/(10*minute) == now/(10*minute) {
+			users += r.Users
+		} else if now < r.At+GoogleRemovalWindow {
+			recent = append(recent, r)
+		}
+	}
+	return append(recent, GoogleRemovals{At: now, Users: users})
 }
 
 // GoogleConsent is a Google administrator's permission to read the directory.
@@ -47,12 +74,16 @@ type GoogleConsent struct {
 	ClientID   string // the token works only for this OAuth client
 	Customer   string
 	Token      seal.Sealed // the refresh token; empty after a restore from a backup
+
+	Administrator string // the case-folded address of whoever consented; empty after their erasure, and for a consent below level 25
+	Expires       Time   // when Google will end the consent, or 0
 }
 
 // GoogleSelection says what is provisioned.
 type GoogleSelection struct {
 	Everybody bool     // all users, and not only the members of Groups
 	Groups    []string // Google's IDs
+	Patterns  []string // select further groups by name or address
 }
 
 // GoogleSecretRow is the location of GoogleConsent.Token.
@@ -74,10 +105,13 @@ const (
 	GoogleReadsFail
 	GoogleRemovalsHeld
 	GooglePlanWaits
+	GoogleConsentExpires
 	NumGoogleProblems
 )
 
-var googleProblemNames = [NumGoogleProblems]string{"consent_ended", "suspended_has_access", "failing", "removals_held", "plan_waits"}
+var googleProblemNames = [NumGoogleProblems]string{
+	"consent_ended", "suspended_has_access", "failing", "removals_held", "plan_waits", "consent_expires",
+}
 
 // String returns the problem's name in the API.
 func (p GoogleProblem) String() string { return enumName(p, googleProblemNames[:]) }
@@ -109,6 +143,7 @@ func (s *GoogleSync) Problems(now Time) (set GoogleProblems) {
 		GoogleReadsFail:          !hasEnded && now >= failingSince+GoogleFailurePeriod,
 		GoogleRemovalsHeld:       s.Started && s.Report.Plan != "" && s.Report.Plan != s.Approved,
 		GooglePlanWaits:          hasWaited,
+		GoogleConsentExpires:     !hasEnded && s.Expires != 0,
 	} {
 		if applies {
 			set |= 1 << p
@@ -116,27 +151,6 @@ func (s *GoogleSync) Problems(now Time) (set GoogleProblems) {
 	}
 	return set
 }
-
-// GoogleAccount is what the ledger remembers about a Google user or group. It outlives the user and the GoogleSync, so that a run
-// changes nothing that is not its own, and brings back nobody whom an owner has removed.
-type GoogleAccount struct {
-	Key      Hash // see GoogleKey
-	Managed  bool // a run has created or taken over the user or group with this ID; for an address, its last holder had one
-	Selected bool // the selection has included the user, who must therefore be deactivated on leaving it
-	Excluded bool // the user's access was last ended by someone other than a run
-	// AbsentSince is when Google first said that the user does not exist, or 0.
-	AbsentSince Time
-}
-
-// GoogleKey returns the key for a Google ID, or for the case-folded address of a user whose Google ID is unknown. It is a hash,
-// because the record outlives an erasure.
-func GoogleKey(org OrganizationID, idOrAddress string) Hash {
-	return sha256.Sum256([]byte(string(org) + "\x00google\x00" + idOrAddress))
-}
-
-// GoogleTakeover returns the name under which a GoogleAccount records that a run has paired a user with the user's externalId, or
-// that none may. The at sign keeps the name from passing for a Google ID.
-func GoogleTakeover(user *User) string { return string(user.ID) + "@\x00" + user.ExternalID }
 
 // GoogleNotConnected returns the error for an organization without a GoogleSync.
 func GoogleNotConnected() *Error {

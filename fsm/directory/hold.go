@@ -41,11 +41,13 @@ const (
 	HoldDuplicate        HoldCause = 7 // SCIM has given a user the name of the just-in-time user who has the account
 	// HoldChangedExternalID means that the user is Unconfirmed. No Hold has this cause: the question is the user's Absence.
 	HoldChangedExternalID HoldCause = 8
+	// HoldGoogleAccount is the question of a run of the Google sync. It stops no sign-in.
+	HoldGoogleAccount HoldCause = 9
 )
 
 var holdCauseNames = [...]string{
 	"", "new_account", "other_connection", "changed_names", "conflicting_names", "leaver", "outside_domains", "duplicate",
-	"changed_external_id",
+	"changed_external_id", "google_account",
 }
 
 // String returns the name of the cause in the API.

@@ -19,6 +19,12 @@ func GoogleSync(f wire.Fields, s *directory.GoogleSync) {
 	wire.Uint(f, &s.Notified)
 	wire.Int(f, &s.Created)
 	wire.Uint(f, &s.Version)
+	f.Later(wire.Level25, func(f wire.Fields) {
+		wire.List(f, &s.Removals, func(f wire.Fields, r *directory.GoogleRemovals) {
+			wire.Int(f, &r.At)
+			wire.Uint(f, &r.Users)
+		})
+	})
 }
 
 func GoogleConsent(f wire.Fields, c *directory.GoogleConsent) {
@@ -27,6 +33,10 @@ func GoogleConsent(f wire.Fields, c *directory.GoogleConsent) {
 		wire.Text(f, &c.ClientID)
 		wire.Text(f, &c.Customer)
 		wire.Blob(f, &c.Token)
+		f.Later(wire.Level25, func(f wire.Fields) {
+			wire.Text(f, &c.Administrator)
+			wire.Int(f, &c.Expires)
+		})
 	})
 }
 
@@ -34,10 +44,10 @@ func GoogleSelection(f wire.Fields, s *directory.GoogleSelection) {
 	f.Nested(func(f wire.Fields) {
 		f.Bool(&s.Everybody)
 		wire.TextList(f, &s.Groups)
+		f.Later(wire.Level25, func(f wire.Fields) { wire.TextList(f, &s.Patterns) })
 	})
 }
 
-// GoogleReport nests each array, so that a later level can add kinds to it.
 func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 	f.Nested(func(f wire.Fields) {
 		wire.Uint(f, &r.Requests)
@@ -50,13 +60,35 @@ func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 			}
 		})
 		f.Nested(func(f wire.Fields) {
-			for kind := range directory.NumGoogleFindings {
-				wire.Uint(f, &r.Findings[kind].Count)
-				wire.TextList(f, &r.Findings[kind].IDs)
+			for kind := range directory.FoundMatched {
+				googleFindings(f, &r.Findings[kind])
 			}
 		})
 		wire.TextList(f, &r.Rejected)
+		f.Later(wire.Level25, func(f wire.Fields) {
+			googleFindings(f, &r.Findings[directory.FoundMatched])
+			for kind := range directory.FoundMatched + 1 {
+				wire.List(f, &r.Findings[kind].Subjects, func(f wire.Fields, s *directory.GoogleSubject) {
+					f.Fixed(s.Account[:])
+					wire.Text(f, &s.GroupName)
+				})
+			}
+			wire.Blob(f, &r.Held)
+			wire.Uint(f, &r.Error.Status)
+			wire.Text(f, &r.Error.Reason)
+			wire.Text(f, &r.Administrator)
+		})
 	})
+}
+
+func googleFindings(f wire.Fields, found *directory.GoogleFindings) {
+	wire.Uint(f, &found.Count)
+	wire.TextList(f, &found.IDs)
+}
+
+func GoogleBinding(f wire.Fields, b *directory.GoogleBinding) {
+	wire.Text(f, &b.Account)
+	wire.Text(f, &b.User)
 }
 
 func GoogleAccount(f wire.Fields, a *directory.GoogleAccount) {

@@ -18,8 +18,16 @@ var (
 		version:      func(s *directory.GoogleSync) uint64 { return s.Version },
 		maxRecords:   1,
 
-		nothingToErase: "The table refers to users only by ID.",
-		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
+		onErase: func(t *table[*directory.GoogleSync], e *erasure) {
+			if sync, ok := t.first(e.organization); ok && sync.Administrator != "" {
+				if e.isIdentifier(sync.Administrator) || sync.Report.Administrator == e.user.ID {
+					next := *sync
+					next.Administrator = ""
+					t.Put(e.organization, &next)
+				}
+			}
+		},
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
 
 	// GoogleAccounts holds what the ledger remembers about an organization's Google users and groups.
@@ -34,6 +42,18 @@ var (
 
 // GoogleSync returns the organization's link to Google Workspace.
 func (o *Organization) GoogleSync() (*directory.GoogleSync, bool) { return GoogleSyncs.first(o) }
+
+// GoogleConnection returns the connection whose OAuth client has the consent, or nil.
+func (o *Organization) GoogleConnection() *directory.Connection {
+	if sync, ok := o.GoogleSync(); ok {
+		for c := range o.Connections() {
+			if c.Issuer == directory.GoogleIssuer && c.ClientID == sync.ClientID {
+				return c
+			}
+		}
+	}
+	return nil
+}
 
 // GoogleProblems returns the problems of an organization's link to Google Workspace. No runs are expected while directory sync is
 // off, paused or missing from the plan.
@@ -72,8 +92,11 @@ func (o *Organization) IsManagedGoogleID(externalID string) bool {
 // isGoogleAddress tells the two kinds of keys in GoogleAccounts apart. No Google ID contains an at sign.
 func isGoogleAddress(name string) bool { return strings.Contains(name, "@") }
 
-// GoogleIDOf returns the ID of a user's Google account, or "" if no run manages the user and no such account is linked.
+// GoogleIDOf returns the ID of a user's Google account, or "" if there is none. Unlike GoogleAccountOf, it needs no sync.
 func (o *Organization) GoogleIDOf(user *directory.User) string {
+	if binding, ok := o.GoogleBindingOf(user.ID); ok {
+		return binding.Account
+	}
 	if o.IsManagedGoogleID(user.ExternalID) {
 		return user.ExternalID
 	}
@@ -90,39 +113,6 @@ func (o *Organization) linkedGoogleIDsOf(user *directory.User) (ids []string) {
 		}
 	}
 	return ids
-}
-
-// OtherGoogleIDOf returns the Google account of a user's latest link, even a retired one, unless the externalId names it.
-func (o *Organization) OtherGoogleIDOf(user *directory.User) string {
-	links := slices.Collect(o.LinksOf(user.ID))
-	for _, retired := range o.RetiredLinksOf(user.ID) {
-		if !retired.IsContradicted() {
-			links = append(links, &retired.Link)
-		}
-	}
-	i := slices.IndexFunc(links, func(link *directory.Link) bool { return link.Issuer == directory.GoogleIssuer && !link.Unverified })
-	if i < 0 || links[i].Subject == user.ExternalID {
-		return ""
-	}
-	return links[i].Subject
-}
-
-// DisputedGoogleLinkOf is like OtherGoogleIDOf, but returns "" if a run has taken the user over in spite of the link. Without a
-// mark, having the address of the externalId's account counts as a takeover. That address is case-folded, and may be empty.
-func (o *Organization) DisputedGoogleLinkOf(user *directory.User, address string) string {
-	other := o.OtherGoogleIDOf(user)
-	if other == "" || !o.IsSyncedFromGoogle(user.ExternalID) || o.IsGoogleTakeoverBarred(user) {
-		return other
-	}
-	if o.GoogleAccount(directory.GoogleTakeover(user)).Managed || user.Source == directory.SourceSCIM && user.UserNameKey == address {
-		return ""
-	}
-	return other
-}
-
-// IsGoogleTakeoverBarred reports whether a run has left the choice between a user's externalId and link to an owner.
-func (o *Organization) IsGoogleTakeoverBarred(user *directory.User) bool {
-	return o.GoogleAccount(directory.GoogleTakeover(user)).Excluded
 }
 
 // retiredGoogleIDsOf returns the IDs of the Google accounts that were linked to a user, unless they proved to be someone else's.
@@ -168,7 +158,11 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
 		names = append([]string{user.ExternalID, user.UserNameKey, user.Email()}, o.retiredGoogleIDsOf(user)...)
 	}
-	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
+	isAnothers := func(name string) bool {
+		bound := o.GoogleUserOf(name)
+		return s.level >= wire.Level25 && bound != nil && bound.ID != user.ID
+	}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" || isAnothers(name) }) {
 		account := o.GoogleAccount(name)
 		account.Excluded = true
 		GoogleAccounts.Put(o, &account)
@@ -194,5 +188,6 @@ func (o *Organization) dropGoogleConsent() {
 		}
 		next.Token = nil
 		GoogleSyncs.Put(o, next)
+		o.DropGoogleBindings()
 	}
 }

@@ -77,6 +77,17 @@ func (o *Organization) HoldOf(connection directory.ConnectionID, subject string)
 	return o.Hold(directory.HoldID(connection, subject))
 }
 
+// GoogleHoldsOf iterates over the holds of a Google account, of which each connection can have one.
+func (o *Organization) GoogleHoldsOf(account string) iter.Seq[*directory.Hold] {
+	return func(yield func(*directory.Hold) bool) {
+		for connection := range o.Connections() {
+			if hold, ok := o.HoldOf(connection.ID, account); ok && hold.Issuer == directory.GoogleIssuer && !yield(hold) {
+				return
+			}
+		}
+	}
+}
+
 // Holds iterates over the held sign-ins in order of ID, including the declined ones.
 func (o *Organization) Holds() iter.Seq[*directory.Hold] { return holds.all(o) }
 

@@ -270,7 +270,7 @@ var (
 		},
 		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
 		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
-		blocks, absences, holds, RefusedAccounts, identityFacts,
+		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
 	}
 
 	lastParts = []snapshotPart{

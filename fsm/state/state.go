@@ -263,6 +263,7 @@ func (s *State) DeleteUser(o *Organization, user *directory.User) {
 	for _, link := range slices.Collect(o.LinksOf(user.ID)) {
 		s.RetireLink(o, link, directory.RetiredWithUser)
 	}
+	o.UnbindGoogleUser(user.ID)
 	o.removeFromAllGroups(user.Number)
 	o.unindexUser(user, nil)
 	o.reindexInvitedUser(user, nil)

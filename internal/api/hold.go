@@ -4,7 +4,7 @@ import "time"
 
 // HoldOperations are the operations by which an owner says whose account it is, when no rule can know.
 type HoldOperations struct {
-	ListHolds    Operation[HoldQuery, Holds]           `call:"GET /organizations/:id/held-sign-ins" may:"owner people:read" doc:"List the held sign-ins, oldest first" more:"Also lists each user who is inactive until an owner answers, because their external ID changed after a deactivation."`
+	ListHolds    Operation[HoldQuery, Holds]           `call:"GET /organizations/:id/held-sign-ins" may:"owner people:read" doc:"List the held sign-ins, oldest first" more:"Also lists each user who is inactive until an owner answers, because their external ID changed after a deactivation, and each account for which the Google sync needs an answer."`
 	GetHold      Operation[None, Hold]                 `call:"GET /organizations/:id/held-sign-ins/:hold" may:"owner people:read" doc:"Get a held sign-in"`
 	ResolveHold  Operation[HoldAnswer, HoldAnswered]   `call:"POST /organizations/:id/held-sign-ins/:hold/resolve" may:"owner people:write" doc:"Answer a held sign-in" is:"refuses=409" more:"Linking an account to an owner needs the permission to change owners, and the reference that the person sees."`
 	ResolveHolds Operation[HoldsAnswer, HoldsAnswered] `call:"POST /organizations/:id/held-sign-ins/resolve" may:"owner people:write" doc:"Answer all held sign-ins with one cause as the same person" is:"refuses=409" more:"Start with a dry run, and pass its version. Owners, administrators, and sign-ins without exactly one active candidate are skipped."`
@@ -21,7 +21,7 @@ type HoldOperations struct {
 // HoldQuery selects held sign-ins.
 type HoldQuery struct {
 	Paging
-	Cause     string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause."`
+	Cause     string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause."`
 	Candidate string `json:"candidate" is:"text=name" flag:"candidate" usage:"list only the held sign-ins that have the user with this ID as a candidate" doc:"Only the held sign-ins that have the user with this ID as a candidate. The counts then leave out the others too."`
 }
 
@@ -31,7 +31,7 @@ type Hold struct {
 
 	ID        string     `json:"id" doc:"For the cause changed_external_id, this is the user's ID."`
 	Version   uint64     `json:"version" doc:"Changes with the question. An answer must repeat it."`
-	Cause     string     `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id"`
+	Cause     string     `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account"`
 	Detail    string     `json:"detail" doc:"The cause as a sentence."`
 	Reference string     `json:"reference,omitempty" doc:"The code that the person sees. Omitted if a candidate is an owner, because the answer must then take it from the person."`
 	First     time.Time  `json:"first_at" label:"since"`
@@ -40,7 +40,7 @@ type Hold struct {
 
 	Account     HeldAccount     `json:"account" doc:"What the identity provider says now."`
 	Candidates  []HoldCandidate `json:"candidates" doc:"The users whose account it may be. For changed_external_id, the user as they were at their deactivation."`
-	CreatesUser bool            `json:"creates_user" doc:"Whether the answer different_person creates a user."`
+	CreatesUser bool            `json:"creates_user" doc:"Whether the answer different_person creates a user. For google_account, the next run does, if the account is active and selected."`
 	SplitsUser  bool            `json:"splits_user" doc:"Whether the answer different_person deletes the candidate, and gives the new user the candidate's SCIM ID, attributes and groups."`
 }
 
@@ -116,7 +116,7 @@ type HoldAnswered struct {
 
 // HoldsAnswer says of many held sign-ins that each is its candidate.
 type HoldsAnswer struct {
-	Cause   string `json:"cause" is:"required enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id"`
+	Cause   string `json:"cause" is:"required enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account"`
 	Version uint64 `json:"version" doc:"The version that the dry run returned. Required unless dry_run is set. Whatever has changed since is skipped."`
 	DryRun  bool   `json:"dry_run" doc:"Whether to return the result without changing anything."`
 }

@@ -74,6 +74,9 @@ func IsOpen(view *state.View, o *state.Organization, hold *directory.Hold) bool 
 	if !ok || hold.Declined {
 		return false
 	}
+	if hold.Cause == directory.HoldGoogleAccount { // Only a run can tell, and it ends the questions that no longer arise.
+		return true
+	}
 	if hold.Cause == directory.HoldDuplicate {
 		return !slices.ContainsFunc(hold.Candidates, func(id directory.ResourceID) bool {
 			_, exists := o.User(id)
@@ -89,7 +92,7 @@ func UserWithID(o *state.Organization, connection *directory.Connection, id *Ide
 	return newMatcherIn(nil, o, connection, id).findProvisionedUser()
 }
 
-// AccountReference returns the code that the person behind a held account sees. It proves to the owner whom they are talking to.
+// AccountReference returns the code that the person behind a held account sees. It keeps an owner from mixing up two accounts.
 func AccountReference(a *directory.HeldAccount) string {
 	return newReference(string(a.Connection), a.Subject, a.Account.Email)
 }

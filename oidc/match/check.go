@@ -103,7 +103,7 @@ func (c *LinkChecker) explain(m *matcher, user *directory.User, link *directory.
 	if finding := cmp.Or(m.checkSubject(user, link, outcome), m.checkLinkedAddress(user, link)); finding.Suspicion != "" {
 		return finding
 	}
-	isSyncedForOther := link.Issuer == directory.GoogleIssuer && c.o.IsManagedGoogleID(user.ExternalID)
+	isSyncedForOther := link.Issuer == directory.GoogleIssuer && c.o.IsBoundToOtherGoogleAccount(user, link.Subject)
 	if isSyncedForOther || (hasNewID(m.connection, user, link) && !c.haveAllIDsChanged(m.connection)) {
 		return Finding{Suspicion: CreatedForOther}
 	}

@@ -17,7 +17,8 @@ func (m *matcher) applyDirectory() *verdict {
 	if isPresent(m.known) && m.known.ExternalID == "" {
 		return nil // SCIM has said nothing about the user who has the account.
 	}
-	if !user.Is(directory.Unconfirmed) && m.hasUnvouchedAccount(user) { // An unconfirmed user has a question already.
+	// An unconfirmed user has a question already, and a binding is the answer to one.
+	if !user.Is(directory.Unconfirmed) && user != m.bound && m.hasUnvouchedAccount(user) {
 		return hold(directory.HoldNewAccount, LinkConflict, user)
 	}
 	return admit(user, directory.EvidenceExternalID)
@@ -29,18 +30,13 @@ func (m *matcher) hasUnvouchedAccount(user *directory.User) bool {
 	if link, ok := m.o.LinkOf(user.ID, m.connection.ID); ok {
 		return link != m.link && link.Evidence != directory.EvidenceExternalID && m.isOtherID(link)
 	}
-	earlier := slices.DeleteFunc(m.o.RetiredLinksOf(user.ID), func(r *directory.RetiredLink) bool {
-		return r.Issuer != m.connection.Issuer || r.IsContradicted()
-	})
 	// Only the ID that SCIM sends is compared, because another may have changed with the client.
 	isSent := func(id directory.AccountID) bool {
 		return subjectValue(m.connection.IsSAML(), id.Subject) == user.ExternalID
 	}
-	isSame := func(r *directory.RetiredLink) bool { return m.sharesID(&r.Link) }
-	isOther := func(r *directory.RetiredLink) bool {
+	return m.showOtherAccount(m.o.RetiredLinksOf(user.ID), func(r *directory.RetiredLink) bool {
 		return r.Evidence != directory.EvidenceExternalID && slices.ContainsFunc(m.comparableIDs(&r.Link), isSent)
-	}
-	return !slices.ContainsFunc(earlier, isSame) && slices.ContainsFunc(earlier, isOther)
+	})
 }
 
 // externalIDs returns the values that are compared with a user's externalId.

@@ -16,6 +16,7 @@ func (m *matcher) findByID() {
 	} else {
 		m.known = cmp.Or(m.findByRetiredLink(), m.findAtOtherConnection(), m.findCreatedForAccount())
 	}
+	m.followGoogleBinding()
 }
 
 // findLink returns the account's link, or nil.
@@ -58,11 +59,8 @@ func (m *matcher) isConfirmed(user *directory.User) bool {
 }
 
 func (m *matcher) admitConfirmed(user *directory.User) *verdict {
-	switch {
-	case !isPresent(user):
+	if !isPresent(user) {
 		return refuse(Inactive, user)
-	case m.isSyncedForOtherAccount(user):
-		return refuse(LinkConflict, user)
 	}
 	return admit(user, directory.EvidenceOwner)
 }
@@ -70,9 +68,6 @@ func (m *matcher) admitConfirmed(user *directory.User) *verdict {
 // admitKnownID gives the account the user who has or had its ID in a link.
 func (m *matcher) admitKnownID() *verdict {
 	user := m.known
-	if m.isSyncedForOtherAccount(user) {
-		return refuse(LinkConflict, user)
-	}
 	if leaver := m.findDeprovisionedTwin(user); leaver != nil {
 		return hold(directory.HoldLeaver, Inactive, user, leaver)
 	}
@@ -123,7 +118,9 @@ func (m *matcher) keepsLink(user *directory.User, name string) bool {
 	if !m.link.Account.Recorded && user.Source != directory.SourceSCIM {
 		last = user.Email() // The link has recorded nothing, but the user was created or invited with the account's address.
 	}
-	if !m.link.Account.Recorded && last == "" && isAddress(name) && !hasName(user, name) && m.o.IsAuthoritative(m.connection, EmailDomain(name)) {
+	hasNoRecord := !m.link.Account.Recorded && last == ""
+	lacksOwnAddress := isAddress(name) && !hasName(user, name) && m.o.IsAuthoritative(m.connection, EmailDomain(name))
+	if hasNoRecord && lacksOwnAddress {
 		return false // Releases that recorded no accounts also recorded no former names, so the user may have given this one up.
 	}
 	isUnchanged := m.email == "" || last == "" || m.email == last

@@ -41,7 +41,7 @@ type Result struct {
 	Cause      directory.HoldCause // why the sign-in is held; 0 if it is not
 	Candidates []*directory.User   // for a hold, the existing or deleted users whose account it may be; the first is User
 
-	// Evidence says why the account belongs to the user. For an existing link, it is the link's.
+	// Evidence says why the account belongs to the user. An existing link keeps its own, unless rule 2 vouches for it.
 	Evidence directory.Evidence
 	Linked   bool               // whether the account is linked to the user already
 	Subject  string             // subject of the account's link after the sign-in
@@ -101,6 +101,7 @@ type matcher struct {
 	link        *directory.Link // the account's link at the connection, or nil
 	known       *directory.User // the user who has or had one of the account's IDs in a link, or nil
 	provisioned *directory.User // the SCIM user whose externalId is the account's ID, or nil
+	bound       *directory.User // the user to whom the Google sync has bound the account, or nil
 }
 
 func newMatcher(view *state.View, connection *directory.Connection, id *Identity) (*matcher, bool) {
@@ -160,21 +161,25 @@ func (m *matcher) applyLimits() *verdict {
 	case m.o.RefusedAccountCount() > 0 && slices.ContainsFunc(m.subjects, m.isRefused):
 		return refuse(RefusedAccount, nil)
 	}
-	return m.awaitGoogleSync()
+	return nil
 }
 
 func (m *matcher) isRefused(subject string) bool {
 	account := m.account(directory.Account{}, nil, subject)
-	withOneID := account // An old link did not record the second ID, so its account was refused without it.
-	withOneID.Other = directory.AccountID{}
-	return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account)) ||
-		m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &withOneID))
+	isRefused := func() bool {
+		return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account))
+	}
+	if refused := isRefused(); refused || account.Other.Subject == "" {
+		return refused
+	}
+	account.Other = directory.AccountID{} // An old link did not record the second ID, so its account was refused without it.
+	return isRefused()
 }
 
 // checkUserLimits returns the reason why the account cannot get a user, or 0. A link outlasts a move to another connection.
 func (m *matcher) checkUserLimits(user *directory.User) Refusal {
 	switch {
-	case user.Source == directory.SourceRoot:
+	case user.Source == directory.SourceRoot, m.isAnotherPersonsUser(user):
 		return LinkConflict
 	case m.link != nil && m.link.User == user.ID:
 	case m.o.BelongsToOtherConnection(user, m.connection):
@@ -202,6 +207,8 @@ func (m *matcher) conclude(rule directory.Rule, v *verdict) Result {
 		return Result{Rule: directory.RuleLimits, Refusal: refusal, User: v.user}
 	case v.user.Is(directory.Blocked):
 		return Result{Rule: directory.RuleLimits, Refusal: Blocked, User: v.user}
+	case m.isBoundToOtherAccount(v.user):
+		return m.concludeHold(hold(directory.HoldNewAccount, LinkConflict, v.user))
 	case v.user.Is(directory.Unconfirmed):
 		return Result{
 			Rule: directory.RuleHeld, Refusal: Inactive, User: v.user,

@@ -68,11 +68,15 @@ func (m *matcher) hadOtherAccount(user *directory.User) bool {
 			Link: *link.WithSource(other), ClientID: other.ClientID, Cause: directory.RetiredWithConnection,
 		})
 	}
+	return m.showOtherAccount(earlier, func(r *directory.RetiredLink) bool {
+		return slices.ContainsFunc(m.comparableIDs(&r.Link), func(id directory.AccountID) bool { return !m.mayHaveNewID(user, r, id) })
+	})
+}
+
+// showOtherAccount reports whether one of a user's earlier links at the connection's issuer is another account's, and none is this one's.
+func (m *matcher) showOtherAccount(earlier []*directory.RetiredLink, isOther func(*directory.RetiredLink) bool) bool {
 	earlier = slices.DeleteFunc(earlier, func(r *directory.RetiredLink) bool { return r.Issuer != m.connection.Issuer || r.IsContradicted() })
 	isSame := func(r *directory.RetiredLink) bool { return m.sharesID(&r.Link) }
-	isOther := func(r *directory.RetiredLink) bool {
-		return slices.ContainsFunc(m.comparableIDs(&r.Link), func(id directory.AccountID) bool { return !m.mayHaveNewID(user, r, id) })
-	}
 	return !slices.ContainsFunc(earlier, isSame) && slices.ContainsFunc(earlier, isOther)
 }
 

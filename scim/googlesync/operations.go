@@ -23,6 +23,7 @@ func (s *Service) Operations() []api.Handler {
 		api.Bind(api.Do.UpdateGoogleSync, s.update),
 		api.Bind(api.Do.DeleteGoogleSync, s.disconnect),
 		api.Bind(api.Do.ListGoogleGroups, s.listGroups),
+		api.Bind(api.Do.ListGoogleFindings, s.listFindings),
 		api.Bind(api.Do.RunGoogleSync, s.requestRun),
 		api.Bind(api.Do.ApproveGooglePlan, s.approve),
 		api.Bind(api.Do.ReadmitGoogleUser, s.readmit),
@@ -68,25 +69,13 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.Googl
 		Started: sync.Started, Running: sync.IsRequested(),
 		Problems: collections.Map(now.view.GoogleProblems(now.o, s.now()).List(), directory.GoogleProblem.String),
 		LastRun:  sync.LastRun.UTCOrNil(), Failure: report.Failure.String(),
-		Applied: toAPIChanges(&report.Applied), Created: sync.Created.UTC(),
+		Applied: toAPIChanges(&report.Applied), Findings: now.describeFindings(call, nil), Created: sync.Created.UTC(),
 	}
 	if mayRun(now.view, sync.Organization) {
 		out.NextRun = max(nextRun(sync), s.now()).UTCOrNil()
 	}
-	isWaiting := report.Plan != sync.Approved
-	if isWaiting {
+	if report.Plan != sync.Approved {
 		out.Plan, out.Waiting = report.Plan, toAPIChanges(&report.Waiting)
-	}
-	for kind := range directory.NumGoogleFindings {
-		found := report.Findings[kind]
-		if found.Count == 0 || (kind == directory.FoundLosingAccess || kind == directory.FoundReturning) && !isWaiting {
-			continue
-		}
-		finding := api.GoogleFinding{Kind: kind.String(), Count: int(found.Count)}
-		if kind.IsAboutGroups() || api.Do.ListUsers.Allows(call.Caller) {
-			finding.Items = describeFindings(now.o, kind, found.IDs)
-		}
-		out.Findings = append(out.Findings, finding)
 	}
 	return out, nil
 }
@@ -98,19 +87,6 @@ func toAPIChanges(counts *directory.GoogleChanges) (changes []api.GoogleChange) 
 		}
 	}
 	return changes
-}
-
-// describeFindings omits users who have been erased since the run.
-func describeFindings(o *state.Organization, kind directory.GoogleFinding, ids []string) (items []api.GoogleFindingItem) {
-	for _, id := range ids {
-		if kind.IsAboutGroups() {
-			own, _ := o.Group(directory.ResourceID(id))
-			items = append(items, api.GoogleFindingItem{ID: id, Name: cmp.Or(own, findGroup(o, id), new(directory.Group)).DisplayName})
-		} else if user := o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
-			items = append(items, api.GoogleFindingItem{ID: id, Name: user.UserName})
-		}
-	}
-	return items
 }
 
 func (s *Service) update(ctx context.Context, call api.Call, patch api.Patch[api.GoogleSelection]) (api.GoogleSync, error) {
@@ -127,6 +103,7 @@ func (s *Service) update(ctx context.Context, call api.Call, patch api.Patch[api
 			return err
 		}
 		in.Groups = slices.Compact(slices.Sorted(slices.Values(in.Groups)))
+		in.Patterns = slices.Compact(slices.Sorted(slices.Values(in.Patterns)))
 		if err := s.checkSelection(ctx, now, &in); err != nil {
 			return err
 		}
@@ -141,8 +118,11 @@ func (s *Service) update(ctx context.Context, call api.Call, patch api.Patch[api
 
 // checkSelection asks Google about new groups, because a mistyped ID would deactivate the members of the group that was meant.
 func (s *Service) checkSelection(ctx context.Context, now snapshot, in *api.GoogleSelection) error {
-	if !in.Everybody && len(in.Groups) == 0 {
+	if !in.Everybody && len(in.Groups)+len(in.Patterns) == 0 {
 		return directory.Errorf(directory.KindInvalid, "groups", "select at least one group, or provision everybody")
+	}
+	if slices.Contains(in.Patterns, "") {
+		return directory.Errorf(directory.KindInvalid, "patterns", "a pattern cannot be empty")
 	}
 	added := slices.DeleteFunc(slices.Clone(in.Groups), func(id string) bool { return isSelected(now.sync, id) })
 	if len(added) == 0 {
@@ -186,7 +166,10 @@ func (s *Service) listGroups(ctx context.Context, call api.Call, _ api.None) (ap
 	}
 	groups, err := s.fetchGroups(ctx, now)
 	out := collections.Map(groups, func(g google.Group) api.GoogleGroup {
-		return api.GoogleGroup{ID: g.ID, Name: groupName(g), Email: g.Email, Members: directMembers(g), Selected: isSelected(now.sync, g.ID)}
+		return api.GoogleGroup{
+			ID: g.ID, Name: groupName(g), Email: g.Email, Members: directMembers(g),
+			Selected: isSelected(now.sync, g.ID), Matched: isMatched(now.sync.Patterns, g),
+		}
 	})
 	slices.SortFunc(out, func(a, b api.GoogleGroup) int {
 		return cmp.Or(cmp.Compare(directory.Fold(a.Name), directory.Fold(b.Name)), cmp.Compare(a.ID, b.ID))
@@ -259,26 +242,7 @@ func (s *Service) readmit(ctx context.Context, call api.Call, in api.GoogleReadm
 	case err != nil:
 		return api.GoogleSync{}, explainGoogleError(err)
 	}
-	if err := now.checkHoldersOfID(ctx, client, account); err != nil {
-		return api.GoogleSync{}, err
-	}
 	org := now.sync.Organization
 	keys := []directory.Hash{directory.GoogleKey(org, account.ID), directory.GoogleKey(org, directory.Fold(account.PrimaryEmail))}
 	return s.request(ctx, call, &command.RequestGoogleRun{Readmit: keys})
-}
-
-// checkHoldersOfID keeps a readmission, which makes an account managed, from giving it the user of another account.
-func (s snapshot) checkHoldersOfID(ctx context.Context, client *google.Client, account *google.User) error {
-	for _, user := range s.usersLinkedElsewhere(account.ID, account) {
-		_, err := client.User(ctx, s.otherAccountOf(user, account))
-		if errors.Is(err, google.ErrUnavailable) {
-			return explainGoogleError(err)
-		}
-		if !errors.Is(err, google.ErrNotFound) || s.hasIDOfColleague(user) {
-			return directory.Errorf(directory.KindConflict, "email",
-				"%s has this account's ID, but is linked to another; if both accounts are theirs, unlink the user, or else sync, convert or delete it",
-				user.UserName)
-		}
-	}
-	return nil
 }

@@ -10,9 +10,8 @@ import (
 	"domicile/fsm/state"
 )
 
-func isManagedUser(o *state.Organization, user *directory.User) bool {
-	return user.Source == directory.SourceSCIM && o.IsSyncedFromGoogle(user.ExternalID)
-}
+// maxGroupName limits a name in a report. Google allows 73 characters.
+const maxGroupName = 300
 
 // findGroup returns the provisioned group that has a Google ID, or nil.
 func findGroup(o *state.Organization, id string) *directory.Group {
@@ -24,15 +23,25 @@ func findGroup(o *state.Organization, id string) *directory.Group {
 	return nil
 }
 
-// missingMembers iterates over the members of a local group whom Google's group lacks, with their Google IDs.
-func missingMembers(o *state.Organization, local *directory.Group, g *group) iter.Seq2[string, *directory.User] {
+// syncedGroups returns Google's IDs of the groups that runs have provisioned.
+func syncedGroups(o *state.Organization) (ids []string) {
+	for local := range o.GroupsBySource(directory.SourceSCIM, 0) {
+		if o.IsSyncedFromGoogle(local.ExternalID) {
+			ids = append(ids, local.ExternalID)
+		}
+	}
+	return ids
+}
+
+// missingMembers iterates over the bound members of a local group whom Google's group lacks, with their Google IDs.
+func (p *pairing) missingMembers(local *directory.Group, g *group) iter.Seq2[string, *directory.User] {
 	return func(yield func(string, *directory.User) bool) {
-		for number := range o.MembersOf(local.Number) {
-			user, ok := o.UserByNumber(number)
-			if !ok || user.Source == directory.SourceSCIM && g.members[user.ExternalID] { // The common case needs no lookup.
+		for number := range p.o.MembersOf(local.Number) {
+			user, ok := p.o.UserByNumber(number)
+			if !ok {
 				continue
 			}
-			if id := cmp.Or(o.GoogleIDOf(user), user.ExternalID); !g.members[id] && !yield(id, user) {
+			if id := p.idOf[user.ID]; id != "" && !g.members[id] && !yield(id, user) {
 				return
 			}
 		}
@@ -45,8 +54,8 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		id := local.ExternalID
 		if g := cmp.Or(p.groups[id], p.deselected.groups[id]); g != nil {
 			var members []string
-			for member, user := range missingMembers(p.o, local, g) {
-				if p.isManaged(user) && p.users[member] != nil && p.users[member].ID == user.ID && p.hasLeft(member, id) {
+			for member, user := range p.missingMembers(local, g) {
+				if p.isTakenOver(user, member) && p.hasLeft(member, id) {
 					members = append(members, member)
 				}
 			}
@@ -59,7 +68,7 @@ func (p *planner) findGroupRemovals() (removals []step) {
 		case p.o.IsSyncedFromGoogle(id):
 			removals = append(removals, step{kind: directory.GoogleDeleteGroup, id: id, group: local})
 		default:
-			p.findings.add(directory.FoundUnmanagedGroup, string(local.ID))
+			p.findings.add(directory.FoundUnmanagedGroup, string(local.ID), noSubject)
 		}
 	}
 	return removals
@@ -67,23 +76,37 @@ func (p *planner) findGroupRemovals() (removals []step) {
 
 // planGroups adds the steps that take no access away.
 func (p *planner) planGroups() {
-	for _, id := range p.sync.Groups {
+	for _, id := range p.chosen {
 		switch {
 		case p.deleted[id]:
-			p.findings.add(directory.FoundDeletedGroup, id)
+			p.addGroupFinding(directory.FoundDeletedGroup, id)
 		case p.unreadable[id]:
-			p.findings.add(directory.FoundUnreadableGroup, id)
+			p.addGroupFinding(directory.FoundUnreadableGroup, id)
 		default:
 			p.planGroup(id, p.groups[id], findGroup(p.o, id))
 		}
 	}
 }
 
+// addGroupFinding stores the group's name. For a group that Google and the organization no longer have, only the last report has it.
+func (p *planner) addGroupFinding(kind directory.GoogleFinding, id string) {
+	name := cmp.Or(findGroup(p.o, id), new(directory.Group)).DisplayName
+	if g, ok := p.listed[id]; ok {
+		name = groupName(g)
+	}
+	for _, earlier := range p.sync.Report.Findings[directory.FoundGroupConflict:] {
+		if i := slices.Index(earlier.IDs, id); i >= 0 {
+			name = cmp.Or(name, earlier.Subject(i).GroupName)
+		}
+	}
+	p.findings.add(kind, id, directory.GoogleSubject{GroupName: directory.Truncate(name, maxGroupName)})
+}
+
 func (p *planner) planGroup(id string, g *group, local *directory.Group) {
 	switch {
 	case local != nil && local.DisplayName == g.name:
 	case p.isGroupNameTaken(g.name):
-		if p.findings.add(directory.FoundGroupConflict, id); local == nil {
+		if p.addGroupFinding(directory.FoundGroupConflict, id); local == nil {
 			return
 		}
 	case local == nil:

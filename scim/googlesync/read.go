@@ -29,9 +29,13 @@ type reading struct {
 	absent   map[string]bool // the users who Google says do not exist
 	doubted  map[string]bool // the users for whom a question by ID has failed; they lose nothing
 
-	groups     map[string]*group // the selected groups that were read
-	deleted    map[string]bool   // the selected groups that Google says do not exist
-	unreadable map[string]bool   // the other selected groups
+	listed     map[string]google.Group // all groups that Google has described; nil if it has not listed them
+	chosen     []string                // the groups that are selected by ID or by a pattern, sorted
+	groups     map[string]*group       // the selected groups that were read
+	deleted    map[string]bool         // the selected groups that Google says do not exist
+	unreadable map[string]bool         // the other selected groups
+
+	isListMissing bool // the list of groups has failed
 
 	deselected *reading // the same for the groups that are no longer selected, if their deletion can wait for an owner
 }
@@ -69,7 +73,7 @@ func (r *reading) hasLeft(account, group string) bool {
 		r.deselected != nil && r.deselected.hasLeft(account, group)
 }
 
-func (r *reading) isPartial() bool { return len(r.doubted)+len(r.unreadable) > 0 }
+func (r *reading) isPartial() bool { return len(r.doubted)+len(r.unreadable) > 0 || r.isListMissing }
 
 // selectedAccounts returns the members of the selected groups.
 func (r *reading) selectedAccounts() map[string]bool {
@@ -110,7 +114,7 @@ type reader struct {
 
 func (r reader) complete(ctx context.Context, now directory.Time) error {
 	r.askForMissingUsers(ctx, now)
-	if err := r.readGroups(ctx, r.sync.Groups); err != nil {
+	if err := r.readGroups(ctx, r.sync.Groups, r.sync.Patterns); err != nil {
 		return err
 	}
 	r.confirmMemberships(ctx)
@@ -120,23 +124,19 @@ func (r reader) complete(ctx context.Context, now directory.Time) error {
 // confirmMemberships also reads the deselected groups, because they keep granting access while their deletion waits for an owner.
 // A failure there does not fail the run: deselecting a group is how an owner gets past one that cannot be read.
 func (r reader) confirmMemberships(ctx context.Context) {
-	r.askForMissingMembers(ctx, r.findLeavers())
+	pairs := newPairing(r.snapshot, r.reading)
+	r.askForMissingMembers(ctx, pairs, r.findLeavers(pairs))
 	if !r.o.Rules().Settings().OwnerByGroup {
 		return
 	}
-	var ids []string
-	for local := range r.o.GroupsBySource(directory.SourceSCIM, 0) {
-		if r.o.IsSyncedFromGoogle(local.ExternalID) && !slices.Contains(r.sync.Groups, local.ExternalID) {
-			ids = append(ids, local.ExternalID)
-		}
-	}
+	ids := slices.DeleteFunc(syncedGroups(r.o), func(id string) bool { return slices.Contains(r.chosen, id) })
 	r.deselected = newReading(r.accounts)
 	other := reader{r.client, r.snapshot, r.deselected}
-	if other.readGroups(ctx, ids) != nil {
+	if other.readGroups(ctx, ids, nil) != nil {
 		clear(other.groups)
 		other.markUnreadable(ids)
 	}
-	other.askForMissingMembers(ctx, nil)
+	other.askForMissingMembers(ctx, pairs, nil)
 }
 
 func (r *reading) markUnreadable(groups []string) {
@@ -167,8 +167,7 @@ func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
 }
 
 // askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted. It also
-// asks about linked users whom no run has taken over yet, if their account may be recreated, or their domain is this customer's,
-// and about a link that contradicts a listed externalId.
+// asks about the accounts of open questions, and about linked accounts that no run manages yet, if their domain is this customer's.
 func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	addresses := sync.OnceValue(r.addresses)
 	domains := sync.OnceValue(func() map[string]bool {
@@ -178,45 +177,39 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		}
 		return domains
 	})
-	var missing []string
-	managed := make(map[string]bool)
-	doubts := make(map[string]string) // the linked account that is in doubt if Google cannot be asked about an ID
+	isManaged := make(map[string]bool) // The keys are the accounts to ask about.
 	for user := range r.o.AllUsers() {
-		id := r.o.GoogleIDOf(user)
-		if account := r.accounts[user.ExternalID]; account != nil && (id == "" || id == user.ExternalID) {
-			if other := r.otherAccountOf(user, account); other != "" && r.accounts[other] == nil {
-				missing, doubts[other] = append(missing, other), other
-			}
-		}
+		bound := r.o.GoogleAccountOf(user)
+		id := cmp.Or(bound, r.o.GoogleIDOf(user))
 		if id == "" || r.accounts[id] != nil {
 			continue
 		}
-		if record := r.o.GoogleAccount(id); !isManagedUser(r.o, user) {
-			if user.IsActiveAtSource() && (r.mayBeRecreatedAs(user, r.accounts[user.ExternalID]) || domains()[directory.EmailDomain(user.Email())]) {
-				missing = append(missing, id)
-				if next := user.ExternalID; user.Source == directory.SourceSCIM && mayBeGoogleID(next) && next != id && r.accounts[next] == nil {
-					missing, doubts[next] = append(missing, next), id
-				}
+		switch record := r.o.GoogleAccount(id); {
+		case bound != "" && record.Managed:
+			if user.IsActiveAtSource() || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
+				isManaged[id] = true
 			}
-		} else if user.IsActiveAtSource() || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
-			missing, managed[id] = append(missing, id), true
+		case user.IsActiveAtSource() && domains()[directory.EmailDomain(user.Email())] && !isManaged[id]:
+			isManaged[id] = false
 		}
 	}
+	for hold := range r.o.Holds() {
+		if hold.Cause == directory.HoldGoogleAccount && r.accounts[hold.Subject] == nil && !isManaged[hold.Subject] {
+			isManaged[hold.Subject] = false
+		}
+	}
+	missing := slices.Sorted(maps.Keys(isManaged))
 	for i, found := range fetchAll(missing, func(id string) (*google.User, error) { return r.client.User(ctx, id) }) {
 		switch id, isOwn := missing[i], found.err == nil && found.value.CustomerID == r.sync.Customer; {
 		case isOwn && found.value.ID == id:
 			r.accounts[id] = found.value
 		case errors.Is(found.err, google.ErrNotFound):
 			r.absent[id] = true
-		case managed[id]:
+		case isManaged[id]:
 			r.doubted[id] = true
-		case doubts[id] != "" && errors.Is(found.err, google.ErrUnavailable):
-			r.doubted[doubts[id]] = true
 		}
 	}
 }
-
-func mayBeGoogleID(value string) bool { return value != "" && !strings.ContainsAny(value, "@./") }
 
 // addresses returns the case-folded addresses of all accounts.
 func (r *reading) addresses() map[string]bool {
@@ -227,21 +220,23 @@ func (r *reading) addresses() map[string]bool {
 	return addresses
 }
 
-// readGroups reads the given groups. A group that cannot be read does not affect the others.
-func (r reader) readGroups(ctx context.Context, ids []string) error {
-	if len(ids) == 0 {
-		return nil
+// findGroups sets chosen. With patterns, a provisioned group stays chosen until Google shows that it no longer matches.
+func (r reader) findGroups(ctx context.Context, ids, patterns []string) {
+	r.chosen = ids
+	if len(patterns) > 0 {
+		r.chosen = slices.Compact(slices.Sorted(slices.Values(slices.Concat(ids, syncedGroups(r.o)))))
 	}
 	listed, err := r.client.Groups(ctx, r.sync.Customer)
 	if err != nil {
-		r.markUnreadable(ids)
-		return nil
+		r.isListMissing = true
+		r.markUnreadable(r.chosen)
+		return
 	}
-	known := make(map[string]google.Group, len(listed))
+	r.listed = make(map[string]google.Group, len(listed))
 	for _, g := range listed {
-		known[g.ID] = g
+		r.listed[g.ID] = g
 	}
-	missing := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return known[id].ID != "" })
+	missing := slices.DeleteFunc(slices.Clone(r.chosen), func(id string) bool { return r.listed[id].ID != "" })
 	for i, found := range fetchAll(missing, func(id string) (google.Group, error) { return r.client.Group(ctx, id) }) {
 		switch id := missing[i]; {
 		case errors.Is(found.err, google.ErrNotFound):
@@ -249,10 +244,26 @@ func (r reader) readGroups(ctx context.Context, ids []string) error {
 		case found.err != nil:
 			r.unreadable[id] = true
 		default:
-			known[id] = found.value
+			r.listed[id] = found.value
 		}
 	}
-	existing := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return known[id].ID == "" })
+	chosen := slices.Concat(ids, slices.Collect(maps.Keys(r.deleted)), slices.Collect(maps.Keys(r.unreadable)))
+	for id, g := range r.listed {
+		if isMatched(patterns, g) {
+			chosen = append(chosen, id)
+		}
+	}
+	r.chosen = slices.Compact(slices.Sorted(slices.Values(chosen)))
+}
+
+// readGroups reads the given groups, and those that match a pattern. A group that cannot be read does not affect the others.
+func (r reader) readGroups(ctx context.Context, ids, patterns []string) error {
+	if len(ids)+len(patterns) == 0 {
+		return nil
+	}
+	r.findGroups(ctx, ids, patterns)
+	known := r.listed
+	existing := slices.DeleteFunc(slices.Clone(r.chosen), func(id string) bool { return known[id].ID == "" })
 	lists, err := r.readMembers(ctx, existing)
 	if err != nil {
 		return err
@@ -327,13 +338,12 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 }
 
 // findLeavers returns the users who would be deactivated for being in no selected group.
-func (r reader) findLeavers() (ids []string) {
+func (r reader) findLeavers(pairs *pairing) (ids []string) {
 	if r.sync.Everybody {
 		return nil
 	}
 	selected := r.selectedAccounts()
-	for user := range r.o.AllUsers() {
-		id := cmp.Or(r.o.GoogleIDOf(user), user.ExternalID)
+	for id, user := range pairs.users {
 		isActive := r.accounts[id] != nil && r.accounts[id].IsActive() && user.IsActiveAtSource()
 		if isActive && !selected[id] && r.o.GoogleAccount(id).Selected {
 			ids = append(ids, id)
@@ -344,7 +354,7 @@ func (r reader) findLeavers() (ids []string) {
 
 // askForMissingMembers asks about each membership that the organization has, but a list lacks. It also asks every group about the
 // users who would be deactivated, because a list can lack a nested group, and a user can change groups during the read.
-func (r reader) askForMissingMembers(ctx context.Context, leavers []string) {
+func (r reader) askForMissingMembers(ctx context.Context, pairs *pairing, leavers []string) {
 	slots := make(chan struct{}, parallelRequests) // Groups and their users are both parallel, so they share one limit.
 	var mu sync.Mutex
 	fetchAll(slices.Sorted(maps.Keys(r.groups)), func(id string) (struct{}, error) {
@@ -353,9 +363,9 @@ func (r reader) askForMissingMembers(ctx context.Context, leavers []string) {
 			byID[user] = len(leavers)*len(r.groups) <= maxLeaverQuestions
 		}
 		if local := findGroup(r.o, id); local != nil {
-			for member, user := range missingMembers(r.o, local, r.groups[id]) {
+			for member, user := range pairs.missingMembers(local, r.groups[id]) {
 				// An active user who is not managed can still be the owner for whom a removal must wait.
-				if r.accounts[member] != nil && (user.IsActiveAtSource() || isManagedUser(r.o, user)) {
+				if r.accounts[member] != nil && (user.IsActiveAtSource() || r.isTakenOver(user, member)) {
 					byID[member] = true
 				}
 			}

@@ -20,6 +20,9 @@ import (
 // readTimeout limits the requests to Google, so that a run ends before the next is due.
 const readTimeout = 20 * time.Minute
 
+// questionsPerCommand keeps a command within its size, even with the longest values.
+const questionsPerCommand = 100
+
 // errSuperseded ends a run after another run or an owner has changed the organization's record.
 var errSuperseded = errors.New("the run was superseded")
 
@@ -62,6 +65,9 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 	}
 	if err == nil {
 		r.report.Findings = r.findings.byKind
+		if !r.canStoreBindings() {
+			r.report = r.report.WithoutLevel25()
+		}
 		err = r.propose(ctx, &command.ReportGoogleRun{ExpectVersion: r.version, GoogleReport: r.report})
 	}
 	if errors.Is(err, errSuperseded) {
@@ -95,7 +101,7 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 		}
 	}()
 	if r.sync.Run != "" { // An unfinished run, perhaps on a former leader, must not write what it read before this one.
-		if err := r.begin(ctx, nil); err != nil {
+		if err := r.begin(ctx, new(plan)); err != nil {
 			return err
 		}
 	}
@@ -114,7 +120,7 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 		return err
 	}
 	if r.sync.Started { // Suspensions wait for no further response from Google.
-		if err := r.suspend(ctx, read); err != nil {
+		if err := r.apply(ctx, newPlanner(r.snapshot, read, r.now()).planSuspensions()); err != nil {
 			return err
 		}
 	}
@@ -138,33 +144,13 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	return r.compareAndWrite(ctx, read)
 }
 
-// suspend first corrects external IDs, because a colleague's suspension waits for that.
-func (r *run) suspend(ctx context.Context, read *reading) error {
-	p := newPlanner(r.snapshot, read, r.now())
-	for range 3 { // A correction is skipped if its user has just changed.
-		steps := slices.DeleteFunc(p.corrections, func(s step) bool { return r.rejected[r.fingerprint(&s)] })
-		if len(steps) == 0 {
-			break
-		}
-		if err := r.apply(ctx, &plan{steps: steps}); err != nil {
-			return err
-		}
-		if err := r.reload(ctx); err != nil {
-			return err
-		}
-		p = newPlanner(r.snapshot, read, r.now())
-	}
-	return r.apply(ctx, p.planSuspensions())
-}
-
 func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	if err := r.reload(ctx); err != nil {
 		return err
 	}
 	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
-	r.report.Plan, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.waiting, nil, p.findings
-	r.dropRepeatedSteps(p.corrections) // This returns the rejected corrections to the report.
+	r.report.Plan, r.report.Held, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.held, p.waiting, nil, p.findings
 	if read.isPartial() {
 		r.report.Failure = directory.GooglePartial
 	}
@@ -184,14 +170,30 @@ func (r *run) reload(ctx context.Context) error {
 	return nil
 }
 
-// begin stores the marks, and makes this run the only one that may write. A run without changes never calls it.
-func (r *run) begin(ctx context.Context, marks []command.GoogleMark) (err error) {
-	batches := slices.Collect(slices.Chunk(marks, command.MaxGoogleMarks))
-	if len(batches) == 0 && !r.hasBegun {
-		batches = append(batches, nil)
+// begin stores what a plan has decided, and makes this run the only one that may write. A run without changes never calls it.
+func (r *run) begin(ctx context.Context, p *plan) (err error) {
+	var commands []*command.BeginGoogleRun
+	for batch := range slices.Chunk(p.bindings, command.MaxGoogleMarks) {
+		commands = append(commands, &command.BeginGoogleRun{Bindings: batch})
 	}
-	for _, batch := range batches {
-		if err := r.propose(ctx, &command.BeginGoogleRun{ExpectVersion: r.version, Run: r.id, Marks: batch}); err != nil {
+	for batch := range slices.Chunk(p.marks, command.MaxGoogleMarks) {
+		commands = append(commands, &command.BeginGoogleRun{Marks: batch})
+	}
+	if len(p.settled) > 0 {
+		commands = append(commands, &command.BeginGoogleRun{Settled: p.settled})
+	}
+	for batch := range slices.Chunk(p.questions, questionsPerCommand) {
+		commands = append(commands, &command.BeginGoogleRun{Questions: batch})
+	}
+	if p.unapproved > 0 && r.canStoreBindings() {
+		commands = append(commands, &command.BeginGoogleRun{Removed: uint32(p.unapproved)})
+	}
+	if len(commands) == 0 && !r.hasBegun {
+		commands = append(commands, new(command.BeginGoogleRun))
+	}
+	for _, c := range commands {
+		c.ExpectVersion, c.Run = r.version, r.id
+		if err := r.propose(ctx, c); err != nil {
 			return err
 		}
 	}

@@ -66,16 +66,15 @@ func (s *Service) newClient(c *directory.Connection, token seal.Secret) (*google
 
 // openClient is like newClient, but uses the stored consent. The consent ends with the last connection that has its OAuth client.
 func (s *Service) openClient(o *state.Organization, sync *directory.GoogleSync) (*google.Client, error) {
-	for c := range o.Connections() {
-		if c.Issuer == directory.GoogleIssuer && c.ClientID == sync.ClientID && len(sync.Token) > 0 {
-			token, err := s.openToken(sync)
-			if err != nil {
-				return nil, err
-			}
-			return s.newClient(c, token)
-		}
+	c := o.GoogleConnection()
+	if c == nil || len(sync.Token) == 0 {
+		return nil, errNoConsent
 	}
-	return nil, errNoConsent
+	token, err := s.openToken(sync)
+	if err != nil {
+		return nil, err
+	}
+	return s.newClient(c, token)
 }
 
 var errNoConsent = fmt.Errorf("%w: the consent or its OAuth client is gone", google.ErrDenied)

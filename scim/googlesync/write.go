@@ -1,6 +1,7 @@
 package googlesync
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -38,13 +39,13 @@ type writer struct {
 // apply continues after a step that is rejected, and stops if the ledger is unavailable.
 func (r *run) apply(ctx context.Context, p *plan) error {
 	steps := r.dropRepeatedSteps(p.steps)
-	if len(steps)+len(p.marks) == 0 {
+	if len(steps)+len(p.marks)+len(p.bindings)+len(p.questions)+len(p.settled) == 0 {
 		return nil
 	}
-	if err := r.begin(ctx, p.marks); err != nil {
+	if err := r.begin(ctx, p); err != nil {
 		return err
 	}
-	w := writer{r, p.users, map[string]string{}}
+	w := writer{r, p.bound, map[string]string{}}
 	for _, s := range steps {
 		err := w.write(ctx, &s)
 		if err == nil {
@@ -61,7 +62,7 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 		case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
 			return errors.Join(errNotWritten, err)
 		case s.kind == directory.GoogleSuspendUser:
-			r.findings.add(directory.FoundSuspended, string(s.user.ID))
+			r.findings.add(directory.FoundSuspended, string(s.user.ID), r.subjectOf(s.id))
 		default:
 			r.addRejection(&s)
 		}
@@ -112,11 +113,15 @@ func (r *run) fingerprint(s *step) string {
 
 // addRejection never keeps a step that takes access away from being repeated.
 func (r *run) addRejection(s *step) {
-	id := ""
-	if s.user != nil {
-		id = string(s.user.ID)
+	switch {
+	case s.user != nil:
+		r.findings.add(directory.FoundRejected, string(s.user.ID), r.subjectOf(s.id))
+	case s.account != nil:
+		r.findings.add(directory.FoundRejected, "", r.subjectOf(s.id))
+	default:
+		name := cmp.Or(s.name, cmp.Or(s.group, new(directory.Group)).DisplayName, s.id)
+		r.findings.add(directory.FoundRejected, "", directory.GoogleSubject{GroupName: directory.Truncate(name, maxGroupName)})
 	}
-	r.findings.add(directory.FoundRejected, id)
 	if slices.Contains(removalKinds, s.kind) {
 		r.report.Failure = directory.GoogleNotWritten
 	} else if fingerprint := r.fingerprint(s); len(r.report.Rejected) < maxRejected {
@@ -135,9 +140,6 @@ func (w writer) write(ctx context.Context, s *step) error {
 	case directory.GoogleTakeOverUser:
 		return w.adopt(ctx, s, true)
 	case directory.GoogleUpdateUser:
-		if s.account == nil {
-			return release(w.SCIM.SetExternalID(ctx, w.actor, s.user, s.id))
-		}
 		profile := profileOf(s.account)
 		if s.user.Email() == directory.Fold(s.account.PrimaryEmail) { // An earlier identity provider may have added aliases.
 			delete(profile, "emails")
@@ -149,7 +151,7 @@ func (w writer) write(ctx context.Context, s *step) error {
 	case directory.GoogleReactivateUser:
 		return w.reactivate(ctx, s)
 	case directory.GoogleSuspendUser, directory.GoogleDeactivateUser:
-		if !isManagedUser(w.o, s.user) {
+		if !w.isTakenOver(s.user, s.id) {
 			return w.adopt(ctx, s, false)
 		}
 		return w.patch(ctx, scim.Users, w.o.SCIMID(s.user.ID), replaceBody(object{"active": false}), scim.Conditions{})
@@ -202,7 +204,7 @@ func (w writer) reactivate(ctx context.Context, s *step) error {
 		}
 		return errSkipped
 	}
-	if !isManagedUser(w.o, s.user) {
+	if !w.isTakenOver(s.user, s.id) {
 		return w.adopt(ctx, s, true)
 	}
 	return w.patch(ctx, scim.Users, w.o.SCIMID(s.user.ID), replaceBody(object{"active": true}), scim.IfVersion(s.user.Version))

@@ -1,0 +1,101 @@
+package googlesync
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/oidc/match"
+)
+
+// listFindings reads the addresses from Google, because a report stores only a hash of each account.
+func (s *Service) listFindings(ctx context.Context, call api.Call, _ api.None) (api.GoogleFindings, error) {
+	now, err := s.loadAvailable(ctx, call)
+	if err != nil {
+		return api.GoogleFindings{}, err
+	}
+	addresses := make(map[directory.Hash]string)
+	for _, found := range now.sync.Report.Findings {
+		for _, subject := range found.Subjects {
+			if subject.Account != noSubject.Account {
+				addresses[subject.Account] = ""
+			}
+		}
+	}
+	if len(addresses) > 0 && api.Do.ListUsers.Allows(call.Caller) {
+		if err := s.fetchAddresses(ctx, now, addresses); err != nil {
+			return api.GoogleFindings{}, explainGoogleError(err)
+		}
+	}
+	return api.GoogleFindings{Findings: now.describeFindings(call, addresses)}, nil
+}
+
+// fetchAddresses sets the address of each account whose key is in the map.
+func (s *Service) fetchAddresses(ctx context.Context, now snapshot, addresses map[directory.Hash]string) error {
+	client, err := s.openClient(now.o, now.sync)
+	if err != nil {
+		return err
+	}
+	accounts, err := client.Users(ctx, now.sync.Customer)
+	for _, account := range accounts {
+		key := now.subjectOf(account.ID).Account
+		if _, isWanted := addresses[key]; isWanted {
+			addresses[key] = account.PrimaryEmail
+		}
+	}
+	return err
+}
+
+// describeFindings names what the last run has found. The addresses of accounts, by key, may be nil.
+func (s snapshot) describeFindings(call api.Call, addresses map[directory.Hash]string) (findings []api.GoogleFinding) {
+	questions := make(map[directory.Hash]*directory.Hold)
+	for hold := range s.o.Holds() {
+		if hold.Issuer == directory.GoogleIssuer && match.IsOpen(s.view, s.o, hold) {
+			questions[s.subjectOf(hold.Subject).Account] = hold
+		}
+	}
+	for kind := range directory.NumGoogleFindings {
+		found := &s.sync.Report.Findings[kind]
+		if found.Count == 0 || slices.Contains(directory.GooglePlanFindings, kind) && s.sync.Report.Plan == s.sync.Approved {
+			continue
+		}
+		finding := api.GoogleFinding{Kind: kind.String(), Count: int(found.Count)}
+		for i, id := range found.IDs {
+			var item api.GoogleFindingItem
+			if subject := found.Subject(i); kind.IsAboutGroups() || subject.GroupName != "" {
+				item = s.describeGroup(id, subject)
+			} else if api.Do.ListUsers.Allows(call.Caller) {
+				item = s.describePerson(id, addresses[subject.Account], questions[subject.Account])
+			}
+			if item != (api.GoogleFindingItem{}) {
+				finding.Items = append(finding.Items, item)
+			}
+		}
+		findings = append(findings, finding)
+	}
+	return findings
+}
+
+func (s snapshot) describeGroup(id string, subject directory.GoogleSubject) api.GoogleFindingItem {
+	own, _ := s.o.Group(directory.ResourceID(id))
+	local := cmp.Or(own, findGroup(s.o, id), new(directory.Group))
+	return api.GoogleFindingItem{ID: id, Name: cmp.Or(subject.GroupName, local.DisplayName)}
+}
+
+// describePerson returns the zero value if there is no name, as for a user who has been erased since the run.
+func (s snapshot) describePerson(id, address string, question *directory.Hold) api.GoogleFindingItem {
+	item := api.GoogleFindingItem{Account: address}
+	if question != nil {
+		item.Hold, item.Account = question.ID, cmp.Or(address, question.Address)
+	}
+	if root := s.o.Record().RootEmail; id == rootFindingID {
+		user, _ := s.o.UserByName(root)
+		item.ID, item.Name, item.IsRoot = string(cmp.Or(user, new(directory.User)).ID), root, root != ""
+	} else if user := s.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
+		item.ID, item.Name = id, user.UserName
+	}
+	item.Name = cmp.Or(item.Name, item.Account)
+	return item
+}
