@@ -29,7 +29,7 @@ var operationsByAuthority = map[api.Authority]string{
 	api.Owner: `listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
 		getActivity getHealth updateSAMLMetadata
-		getGoogleSync updateGoogleSync deleteGoogleSync listGoogleGroups runGoogleSync approveGooglePlan readmitGoogleUser
+		getGoogleSync updateGoogleSync deleteGoogleSync listGoogleGroups listGoogleFindings runGoogleSync approveGooglePlan readmitGoogleUser
 		getBrand createMachineClient listMachineClients revokeMachineClient listMachineAPIs
 		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient

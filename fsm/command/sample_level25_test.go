@@ -51,4 +51,23 @@ var level25Samples = []command.Payload{
 	&command.NoteNewIDs{Client: directory.Client{Connection: "google", Issuer: directory.GoogleIssuer, ClientID: "client"}},
 	&command.OpenSession{ID: "session", User: "hire", Connection: "google", Subject: "1001", Rule: directory.RuleKnownAccount},
 	&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive", Rule: directory.RuleHeld}}},
+
+	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
+		Connection: "google", ClientID: "client", Customer: "C01", Token: []byte("sealed token"), Administrator: "ada@acme.example", Expires: 8,
+	}},
+	&command.SelectGoogle{GoogleSelection: directory.GoogleSelection{Patterns: []string{"app-*"}}},
+	&command.BeginGoogleRun{Run: "run", Settled: []string{"settled"}, Removed: 3, Questions: []command.HoldSignIn{{
+		HeldAccount: sampleHeldAccount("1001"), ConnectionVersion: 4, Cause: directory.HoldGoogleAccount,
+		Candidates: []directory.ResourceID{"leaver"},
+	}}},
+	&command.AnswerGoogleQuestion{ID: directory.HoldID("google", "1001"), User: "leaver"},
+	&command.AnswerGoogleQuestion{ID: "hold", ExpectVersion: 5, UserVersion: 6, Release: command.Release{User: "holder", Version: 7}},
+	&command.BeginGoogleRun{Run: "run", Bindings: []directory.GoogleBinding{{Account: "1001", User: "leaver"}}},
+	&command.ReportGoogleRun{GoogleReport: directory.GoogleReport{
+		Plan: "plan", Held: []byte("held key"), Error: directory.GoogleError{Status: 403, Reason: "forbidden"}, Administrator: "leaver",
+		Findings: [directory.NumGoogleFindings]directory.GoogleFindings{
+			directory.FoundDeletedGroup: {Count: 1, IDs: []string{"g2"}, Subjects: []directory.GoogleSubject{{GroupName: "Sales"}}},
+			directory.FoundMatched:      {Count: 1, IDs: []string{"leaver"}, Subjects: []directory.GoogleSubject{{Account: sampleHash(5)}}},
+		},
+	}},
 }

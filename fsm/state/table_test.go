@@ -84,6 +84,8 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 				s.PutConnection(o, &directory.Connection{
 					ID: "legacy", Organization: "acme", Issuer: "https://idp", ClientID: "legacy", Legacy: directory.Legacy{RedirectURI: "https://old"},
 				})
+				GoogleSyncs.Put(o, &directory.GoogleSync{Organization: "acme"})
+				o.BindGoogleAccount("1001", slices.Collect(o.AllUsers())[0].ID)
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
 					t.Errorf("frame %d: Check did not detect that %s", table.tag(), c.name)

@@ -48,6 +48,7 @@ var skipped = map[string]string{
 	api.Do.ListEvents.ID:             "events are meant for applications and expire after a few days; the logs show who made each change",
 	api.Do.GetConnectionSetup.ID:     "describes a connection that does not exist yet",
 	api.Do.GetSAMLSetup.ID:           "describes a connection that does not exist yet, or repeats the exported list",
+	api.Do.ListGoogleFindings.ID:     "queries Google; getGoogleSync has the stored findings",
 	api.Do.ListGoogleGroups.ID:       "queries Google and returns no stored data",
 	api.Do.CheckConnection.ID:        "queries the identity provider; the exported list contains the stored data",
 	api.Do.CheckConnectionRequest.ID: "queries the identity provider and returns no stored data",
