@@ -78,7 +78,7 @@ func (s *Service) authenticate(
 	s.test.recordClaims(claims)
 	profile := providerProfile(connection)
 	id := identityFromClaims(claims, profile)
-	id.issuer, id.refreshToken = connection.Issuer, tokens.Refresh
+	id.issuer, id.refreshToken, id.refreshLifetime = connection.Issuer, tokens.Refresh, tokens.RefreshLifetime
 	id.signed, id.measures = signingInfo{alg, meta.Algorithms}, formatClockOffset(claims, s.deps.Now())
 	if meta.EndSessionEndpoint != "" {
 		id.token = tokens.ID

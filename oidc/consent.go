@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"domicile/fsm/directory"
 	"domicile/internal/seal"
@@ -19,8 +20,9 @@ const consentSuffix = ".consent"
 type Consent struct {
 	Connection   *directory.Connection
 	Subject      string
-	Domain       string      // the hd claim
-	RefreshToken seal.Secret // zero if the identity provider issued none
+	Domain       string        // the hd claim
+	RefreshToken seal.Secret   // zero if the identity provider issued none
+	Lifetime     time.Duration // of the refresh token; 0 if it has no limit
 }
 
 // StartConsent returns where to send the browser. FindConsent later returns the given page. Any error is a *Refusal.
@@ -77,5 +79,7 @@ func (s *Service) FinishConsent(ctx context.Context, callback Callback) (Consent
 	if refusal != nil {
 		return Consent{}, refusal
 	}
-	return Consent{Connection: connection, Subject: id.subject, Domain: id.Domain, RefreshToken: id.refreshToken}, nil
+	return Consent{
+		Connection: connection, Subject: id.subject, Domain: id.Domain, RefreshToken: id.refreshToken, Lifetime: id.refreshLifetime,
+	}, nil
 }

@@ -28,8 +28,9 @@ type identity struct {
 	// has already been sent.
 	userinfo *userinfoRequest
 	groups   groupList
-	// refreshToken is used only by a consent.
-	refreshToken seal.Secret
+	// refreshToken and refreshLifetime are used only by a consent.
+	refreshToken    seal.Secret
+	refreshLifetime time.Duration
 
 	// These fields are set only for SAML.
 	assertion       directory.Hash

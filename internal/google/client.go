@@ -2,13 +2,13 @@ package google
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,21 +43,13 @@ var Scopes = []string{
 	"https://www.googleapis.com/auth/admin.directory.group.readonly",
 }
 
-// Kinds of errors. Every error of a Client wraps one of them, or is the error of a context.
-var (
-	ErrUnavailable = errors.New("the Directory API is unavailable")
-	ErrDenied      = errors.New("access to the directory was denied")
-	ErrNotFound    = errors.New("the directory has no such resource")
-	ErrInvalid     = errors.New("the Directory API rejected the request")
-	ErrTooLarge    = errors.New("the directory is too large")
-)
-
 // backOff holds the pauses between attempts. Together they outlast a quota's minute.
 var backOff = []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second, 16 * time.Second, 40 * time.Second}
 
-// quotaReasons are the reasons of a 403 that is no loss of rights. The domain usageLimits does not show this, because it also
-// covers a disabled API.
-var quotaReasons = []string{"userRateLimitExceeded", "quotaExceeded", "rateLimitExceeded", "dailyLimitExceeded"}
+// quickBackOff replaces backOff for a caller who waits. An attempt that took longer than slowAttempt is then the last.
+var quickBackOff = []time.Duration{200 * time.Millisecond, 600 * time.Millisecond}
+
+const slowAttempt = 5 * time.Second
 
 // Credentials are what a Client exchanges for access tokens.
 type Credentials struct {
@@ -72,29 +64,62 @@ type Client struct {
 	Credentials
 	// Pause waits between attempts. If it is nil, no request is repeated.
 	Pause func(context.Context, time.Duration) error
+	// IsQuick limits a request to a few attempts within about a second, for a caller who waits.
+	IsQuick bool
 
 	// isDown is set while the last request has used up its attempts. Further requests then get one each, so that an outage does
 	// not take a minute for every group.
 	isDown atomic.Bool
 
-	mu    sync.Mutex
-	token string // guarded by mu
+	mu            sync.Mutex
+	token         string        // guarded by mu
+	administrator Administrator // guarded by mu
+}
+
+// Administrator is the account that has consented.
+type Administrator struct {
+	ID    string `json:"sub"`
+	Email string `json:"email"`
+}
+
+// Administrator returns the account that Google has named with the access token. Its fields are empty if Google has not said. The
+// result is false until Google has issued a token.
+func (c *Client) Administrator() (Administrator, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.administrator, c.token != ""
+}
+
+// parseAdministrator does not verify the signature, because the ID token came straight from Google.
+func parseAdministrator(idToken string) (a Administrator) {
+	if parts := strings.Split(idToken, "."); len(parts) == 3 {
+		if claims, err := base64.RawURLEncoding.DecodeString(parts[1]); err == nil && json.Unmarshal(claims, &a) == nil {
+			return a
+		}
+	}
+	return Administrator{}
 }
 
 // get decodes the response to a request below DirectoryPath.
 func (c *Client) get(ctx context.Context, path string, query url.Values, out any) error {
+	pauses := backOff
+	if c.IsQuick {
+		pauses = quickBackOff
+	}
 	for attempt := 0; ; attempt++ {
+		start := time.Now()
 		err := c.getOnce(ctx, path, query, out)
 		if !errors.Is(err, ErrUnavailable) {
 			c.isDown.Store(false)
 			return err
 		}
-		if c.Pause == nil || c.isDown.Load() || attempt == len(backOff) {
+		isLast := attempt == len(pauses) || (c.IsQuick && time.Since(start) > slowAttempt)
+		if c.Pause == nil || c.isDown.Load() || isLast {
 			c.isDown.Store(true)
 			return err
 		}
-		if err := c.Pause(ctx, seal.Jitter(backOff[attempt])); err != nil {
-			return err
+		if pauseErr := c.Pause(ctx, seal.Jitter(pauses[attempt])); pauseErr != nil {
+			return errors.Join(err, pauseErr)
 		}
 	}
 }
@@ -116,39 +141,18 @@ func (c *Client) getOnce(ctx context.Context, path string, query url.Values, out
 			return err
 		case status == http.StatusUnauthorized && rejected == "": // The access token may have expired.
 			rejected = token
+		case status != http.StatusOK:
+			return newDirectoryError(status, body)
+		case json.Unmarshal(body, out) != nil:
+			return unexpectedBody("the response is not the expected JSON")
 		default:
-			return decodeResponse(status, body, out)
+			return nil
 		}
 	}
 }
 
-// decodeResponse takes only Google's own error as proof that a resource is missing, because a proxy can send a 404 too.
-func decodeResponse(status int, body []byte, out any) error {
-	if status == http.StatusOK {
-		if json.Unmarshal(body, out) != nil {
-			return fmt.Errorf("%w: the response is not the expected JSON", ErrUnavailable)
-		}
-		return nil
-	}
-	var failure struct {
-		Error struct{ Errors []struct{ Reason string } }
-	}
-	reason := ""
-	if json.Unmarshal(body, &failure) == nil && len(failure.Error.Errors) > 0 {
-		reason = failure.Error.Errors[0].Reason
-	}
-	kind := ErrUnavailable
-	switch {
-	case status == http.StatusNotFound && reason == "notFound":
-		kind = ErrNotFound
-	case status == http.StatusPreconditionFailed && reason == "conditionNotMet": // A deleted user can still be restored at Google.
-		kind = ErrNotFound
-	case status == http.StatusBadRequest:
-		kind = ErrInvalid
-	case status == http.StatusUnauthorized, status == http.StatusForbidden && reason != "" && !slices.Contains(quotaReasons, reason):
-		kind = ErrDenied
-	}
-	return fmt.Errorf("%w: status %d", kind, status)
+func unexpectedBody(problem string) error {
+	return fmt.Errorf("%w: %s", &Error{Kind: ErrUnavailable, Status: http.StatusOK}, problem)
 }
 
 // send omits the URL from its errors, because a path can name a person.
@@ -163,7 +167,7 @@ func (c *Client) send(req *http.Request) (status int, body []byte, err error) {
 		err = urlErr.Err
 	}
 	if err != nil {
-		return 0, nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return 0, nil, fmt.Errorf("%w: %w", &Error{Kind: ErrUnavailable, Reason: ReasonNoResponse}, err)
 	}
 	return status, body, nil
 }
@@ -175,6 +179,7 @@ func (c *Client) accessToken(ctx context.Context, rejected string) (string, erro
 	if c.token != "" && c.token != rejected {
 		return c.token, nil
 	}
+	failure := &Error{Kind: ErrDenied, Reason: ReasonNoConsent}
 	for _, secret := range c.ClientSecrets {
 		status, body, err := c.post(ctx, "/token", url.Values{
 			"grant_type": {"refresh_token"}, "refresh_token": {c.RefreshToken.Reveal()},
@@ -185,18 +190,18 @@ func (c *Client) accessToken(ctx context.Context, rejected string) (string, erro
 		}
 		var response struct {
 			AccessToken string `json:"access_token"`
-			Error       string
+			IDToken     string `json:"id_token"`
 		}
 		_ = json.Unmarshal(body, &response) // Other bodies leave both fields empty.
 		if status == http.StatusOK && response.AccessToken != "" {
-			c.token = response.AccessToken
+			c.token, c.administrator = response.AccessToken, parseAdministrator(response.IDToken)
 			return c.token, nil
 		}
-		if response.Error == "" || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError {
-			return "", fmt.Errorf("%w: status %d from the token endpoint", ErrUnavailable, status)
+		if failure = newTokenError(status, body); CauseOf(status, failure.Reason) != CauseWrongClient {
+			break // The next secret's rejection would hide this error.
 		}
 	}
-	return "", fmt.Errorf("%w: no access token was issued", ErrDenied)
+	return "", failure
 }
 
 func (c *Client) post(ctx context.Context, path string, form url.Values) (status int, body []byte, err error) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"domicile/internal/seal"
@@ -34,6 +35,7 @@ type script struct {
 	tokens, responses       []response
 	tokenRequests, requests int
 	pauses                  []time.Duration
+	latency                 time.Duration
 }
 
 func (s *script) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -43,6 +45,7 @@ func (s *script) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	next := list[min(*count, len(list)-1)]
 	*count++
+	time.Sleep(s.latency)
 	return &http.Response{StatusCode: next.status, Body: io.NopCloser(strings.NewReader(next.body))}, nil
 }
 
@@ -140,6 +143,82 @@ func TestClient_tellsAnEndedConsentFromAnOutage(t *testing.T) {
 		if _, err := c.User(t.Context(), "1"); !errors.Is(err, tc.want) || s.tokenRequests != tc.tokenRequests {
 			t.Errorf("%s: the error is %v after %d requests for a token, want %v after %d", name, err, s.tokenRequests, tc.want, tc.tokenRequests)
 		}
+	}
+}
+
+func TestClient_namesStatusReasonAndCause(t *testing.T) {
+	const secret = "ann@acme.example"
+	for _, tc := range []struct {
+		fromToken bool
+		response
+		code  string
+		cause Cause
+		kind  error
+	}{
+		{false, failure(403, "accessNotConfigured"), "403 accessNotConfigured", CauseAPIDisabled, ErrDenied},
+		{false, response{403, `{"error":{"details":[{},{"reason":"SERVICE_DISABLED"}]}}`}, "403 SERVICE_DISABLED", CauseAPIDisabled, ErrDenied},
+		{false, failure(403, "forbidden"), "403 forbidden", CauseMissingRights, ErrDenied},
+		{false, failure(403, "insufficientPermissions"), "403 insufficientPermissions", CauseMissingRights, ErrDenied},
+		{false, failure(401, "authError"), "401 authError", CauseConsentRevoked, ErrDenied},
+		{false, failure(403, "quotaExceeded"), "403 quotaExceeded", CauseQuota, ErrUnavailable},
+		{false, response{429, ""}, "429", CauseQuota, ErrUnavailable},
+		{false, failure(400, "invalid"), "400 invalid", CauseBadRequest, ErrInvalid},
+		{false, failure(400, secret), "400", CauseBadRequest, ErrInvalid},
+		{false, failure(400, strings.Repeat("a", 49)), "400", CauseBadRequest, ErrInvalid},
+		{false, outage, "503 backendError", CauseOutage, ErrUnavailable},
+		{false, response{403, "<html>" + secret}, "403", CauseOutage, ErrUnavailable},
+		{false, response{200, secret}, "200", CauseOutage, ErrUnavailable},
+		{true, response{400, `{"error":"invalid_grant","error_description":"no (` + secret + `)"}`}, "400 invalid_grant", CauseConsentRevoked, ErrDenied},
+		{true, response{400, `{"error":"invalid_grant","error_subtype":"rapt_required"}`}, "400 rapt_required", CauseReauthentication, ErrDenied},
+		{
+			true, response{400, `{"error":"invalid_grant","error_description":"reauth related error (invalid_rapt)"}`},
+			"400 invalid_rapt", CauseReauthentication, ErrDenied,
+		},
+		{true, response{401, `{"error":"invalid_client"}`}, "401 invalid_client", CauseWrongClient, ErrDenied},
+		{true, response{400, `{"error":"admin_policy_enforced"}`}, "400 admin_policy_enforced", CauseMissingRights, ErrDenied},
+		{true, response{400, "<html>"}, "400", CauseBadRequest, ErrInvalid},
+		{true, response{500, `{"error":"invalid_grant"}`}, "500 invalid_grant", CauseOutage, ErrUnavailable},
+	} {
+		c, s := newScriptedClient(tc.response)
+		if tc.fromToken {
+			s.tokens = []response{tc.response}
+		}
+		_, err := c.User(t.Context(), "1")
+		e, ok := errors.AsType[*Error](err)
+		if !ok || e.Code() != tc.code || CauseOf(e.Status, e.Reason) != tc.cause || e.Kind != tc.kind {
+			t.Errorf("%v: the error is %v, want %v with %s and the cause %s", tc.response, err, tc.kind, tc.code, tc.cause)
+		} else if strings.Contains(err.Error(), secret) {
+			t.Errorf("the error %v names a person", err)
+		}
+		if isRepeated := len(s.pauses) > 0; isRepeated != (tc.kind == ErrUnavailable) {
+			t.Errorf("%v: the pauses are %v", tc.response, s.pauses)
+		}
+	}
+}
+
+func TestClient_reportsTheErrorOfTheSecretThatGoogleKnows(t *testing.T) {
+	wrongSecret, revoked := response{401, `{"error":"invalid_client"}`}, response{400, `{"error":"invalid_grant"}`}
+	for _, tokens := range [][]response{{wrongSecret, revoked}, {revoked, wrongSecret}} {
+		c, s := newScriptedClient(someUser)
+		s.tokens, c.ClientSecrets = tokens, append(c.ClientSecrets, seal.NewSecret("previous"))
+		if _, err := c.User(t.Context(), "1"); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
+			t.Errorf("%v: the error is %v", tokens, err)
+		}
+	}
+}
+
+func TestClient_keepsAWaitingCallerOnlyBriefly(t *testing.T) {
+	for latency, want := range map[time.Duration]int{0: 3, time.Minute: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			c, s := newScriptedClient(outage)
+			c.IsQuick, s.latency = true, latency
+			if _, err := c.User(t.Context(), "1"); !errors.Is(err, ErrUnavailable) || s.requests != want {
+				t.Errorf("the error is %v after %d requests that take %s, want %d", err, s.requests, latency, want)
+			}
+			if slices.ContainsFunc(s.pauses, func(d time.Duration) bool { return d > time.Second }) {
+				t.Errorf("the pauses are %v", s.pauses)
+			}
+		})
 	}
 }
 

@@ -3,7 +3,6 @@ package google
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/url"
 )
 
@@ -89,12 +88,26 @@ func (c *Client) Users(ctx context.Context, customer string) (users []*User, err
 	return users, err
 }
 
+// DeletedUsers returns the IDs of the users who were deleted in the last 20 days. With an error, it returns those on the pages that
+// have arrived.
+func (c *Client) DeletedUsers(ctx context.Context, customer string) (map[string]bool, error) {
+	query := url.Values{"customer": {customer}, "showDeleted": {"true"}, "maxResults": {"500"}, "fields": {"nextPageToken,users(id)"}}
+	deleted := make(map[string]bool)
+	err := c.list(ctx, "users", query, func(p *page) int {
+		for _, user := range p.Users {
+			deleted[user.ID] = true
+		}
+		return len(deleted)
+	})
+	return deleted, err
+}
+
 // User returns the user with the given ID or address.
 func (c *Client) User(ctx context.Context, key string) (*User, error) {
 	user := new(User)
 	err := c.get(ctx, "users/"+url.PathEscape(key), url.Values{"fields": {userFields}}, user)
 	if err == nil && !user.isComplete() {
-		err = fmt.Errorf("%w: the user has no ID or no address", ErrUnavailable)
+		err = unexpectedBody("the user has no ID or no address")
 	}
 	return user, err
 }
@@ -109,11 +122,22 @@ func (c *Client) Groups(ctx context.Context, customer string) (groups []Group, e
 	return groups, err
 }
 
+// GroupsOf returns the groups of which a user or a group is a direct member. They may be other customers'. It reads only one page,
+// and reports whether more follow.
+func (c *Client) GroupsOf(ctx context.Context, member string) (groups []Group, hasMore bool, err error) {
+	query := url.Values{"userKey": {member}, "maxResults": {"200"}, "fields": {"nextPageToken,groups(" + groupFields + ")"}}
+	var p page
+	if err := c.get(ctx, "groups", query, &p); err != nil {
+		return nil, false, err
+	}
+	return p.Groups, p.NextPageToken != "", nil
+}
+
 // Group returns the group with the given ID or address.
 func (c *Client) Group(ctx context.Context, key string) (group Group, err error) {
 	err = c.get(ctx, "groups/"+url.PathEscape(key), url.Values{"fields": {groupFields}}, &group)
 	if err == nil && group.ID == "" {
-		err = fmt.Errorf("%w: the group has no ID", ErrUnavailable)
+		err = unexpectedBody("the group has no ID")
 	}
 	return group, err
 }
@@ -139,7 +163,7 @@ func (c *Client) HasMember(ctx context.Context, group, user string) (bool, error
 		return false, err
 	}
 	if response.IsMember == nil {
-		return false, fmt.Errorf("%w: the response does not say whether the user is a member", ErrUnavailable)
+		return false, unexpectedBody("the response does not say whether the user is a member")
 	}
 	return *response.IsMember, nil
 }

@@ -38,6 +38,7 @@ func newFixture(t *testing.T) *fixture {
 	}}
 	f.customer.PutUsers(
 		googletest.User{ID: "1", Email: "ada@acme.example", Admin: true},
+		googletest.User{ID: "3", Email: "cy@acme.example", Deleted: true},
 		googletest.User{ID: "2", Email: "bo@acme.example", GivenName: "Bo", FamilyName: "Lee", Suspended: true, Archived: true, Guest: true})
 	f.customer.PutGroup(googletest.Group{ID: "g1", Name: "Inner", Email: "inner@acme.example", Members: []string{"1"}})
 	f.customer.PutGroup(googletest.Group{ID: "g2", Name: "Outer", Email: "outer@acme.example", Members: []string{"2", "g1"}})
@@ -78,6 +79,13 @@ func (f *fixture) readEverything(t *testing.T) {
 	want(append([]google.Member{{ID: "1", Type: "USER"}}, direct...))(f.Members(ctx, "g2", true))
 	want(true)(f.HasMember(ctx, "g2", "1"))
 	want(nil)(nil, f.CheckAccess(ctx, "C0"))
+	want(map[string]bool{"3": true})(f.DeletedUsers(ctx, "C0"))
+	for member, parent := range map[string]google.Group{"1": inner, inner.Email: outer} {
+		groups, hasMore, err := f.GroupsOf(ctx, member)
+		want([]any{[]google.Group{parent}, false})([]any{groups, hasMore}, err)
+	}
+	administrator, _ := f.Administrator()
+	want(google.Administrator{ID: "1", Email: "ada@acme.example"})(administrator, nil)
 }
 
 // repeat sends one of the client's requests again with another mask, or with none if it is empty.

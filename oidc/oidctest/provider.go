@@ -62,8 +62,8 @@ type Config struct {
 	LocalEndpoints bool
 	// Wrap returns the server's handler, given the provider's. It may be nil.
 	Wrap func(http.Handler) http.Handler
-	// IssueRefreshToken is called for a request with access_type=offline and prompt=consent. It may be nil.
-	IssueRefreshToken func(client, subject string, scopes []string) string
+	// IssueRefreshToken is called for a request with access_type=offline and prompt=consent. It may be nil. A lifetime of 0 is unlimited.
+	IssueRefreshToken func(client, subject string, scopes []string) (token string, lifetime time.Duration)
 }
 
 // Request describes a request that the provider received. It does not include the query.
@@ -104,7 +104,7 @@ type Provider struct {
 	closing  chan struct{} // closed by Close to unblock hanging handlers
 	served   chan struct{}
 
-	issueRefreshToken func(client, subject string, scopes []string) string
+	issueRefreshToken func(client, subject string, scopes []string) (token string, lifetime time.Duration)
 
 	mu             sync.Mutex
 	algorithm      jose.SignatureAlgorithm // this and all following fields are guarded by mu

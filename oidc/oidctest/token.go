@@ -62,7 +62,10 @@ func (p *Provider) handleToken(w http.ResponseWriter, r *http.Request) {
 		"scope":        strings.Join(g.scopes, " "),
 	}
 	if g.isOffline && p.issueRefreshToken != nil {
-		resp["refresh_token"] = p.issueRefreshToken(g.client, g.subject, g.scopes)
+		token, lifetime := p.issueRefreshToken(g.client, g.subject, g.scopes)
+		if resp["refresh_token"] = token; lifetime > 0 {
+			resp["refresh_token_expires_in"] = int(lifetime.Seconds())
+		}
 	}
 	if p.shouldInject(TokenNoIDToken) {
 		delete(resp, "id_token")

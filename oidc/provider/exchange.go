@@ -6,7 +6,9 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"domicile/internal/seal"
 )
@@ -29,6 +31,8 @@ type Tokens struct {
 	ID      string // empty if the response had no ID token
 	Access  string
 	Refresh seal.Secret // zero if the response had none
+	// RefreshLifetime is how long the refresh token lasts. It is 0 if the response names no limit.
+	RefreshLifetime time.Duration
 }
 
 // ExchangeCode exchanges an authorization code for tokens. It does not retry. Any error is an *Error.
@@ -75,7 +79,23 @@ func parseTokenResponse(resp *response) (Tokens, error) {
 	if !ok {
 		return Tokens{}, resp.toError(InvalidResponse, errors.New("response contains no tokens"))
 	}
+	if !tokens.Refresh.IsZero() {
+		tokens.RefreshLifetime = parseRefreshLifetime(resp.body)
+	}
 	return tokens, nil
+}
+
+// parseRefreshLifetime accepts a number of seconds, also in a string. It returns 0 for anything else.
+func parseRefreshLifetime(body []byte) time.Duration {
+	var response struct {
+		Seconds json.Number `json:"refresh_token_expires_in"`
+	}
+	_ = json.Unmarshal(body, &response) // The field stays empty.
+	seconds, err := strconv.ParseUint(string(response.Seconds), 10, 32)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
 }
 
 // parseResponseFields parses the body as a JSON object, or as a form that contains a token. It returns a function that

@@ -81,6 +81,17 @@ func TestExchange_parsesTokenResponses(t *testing.T) {
 	}
 }
 
+func TestExchange_readsTheLifetimeOfARefreshToken(t *testing.T) {
+	for value, want := range map[string]time.Duration{
+		`604799`: 604799 * time.Second, `"60"`: time.Minute, `0`: 0, `-1`: 0, `null`: 0, `"soon"`: 0, `99999999999999`: 0,
+	} {
+		body := `{"id_token":"i","refresh_token":"r","refresh_token_expires_in":` + value + `}`
+		if got, err := parseTokenResponse(&response{status: http.StatusOK, body: []byte(body)}); err != nil || got.RefreshLifetime != want {
+			t.Errorf("%s: the lifetime is %s, want %s: %v", value, got.RefreshLifetime, want, err)
+		}
+	}
+}
+
 // An error describes a response only by its status, size and media type. It never includes text that the identity
 // provider sent.
 func TestError_logsOnlyResponseMetadata(t *testing.T) {

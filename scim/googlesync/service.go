@@ -129,6 +129,7 @@ type Consent struct {
 	Connection      *directory.Connection
 	Subject, Domain string
 	RefreshToken    seal.Secret
+	Lifetime        time.Duration // of the refresh token; 0 if it has no limit
 }
 
 // Connect checks a consent with Google, and stores it. The caller must have authorized the call for api.Do.UpdateGoogleSync.

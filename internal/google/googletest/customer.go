@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"domicile/oidc/oidctest"
 )
@@ -33,13 +34,16 @@ type Customer struct {
 	ID string
 	// DeclinedScope is a scope that administrators leave unchecked on the consent screen. Set it before they do.
 	DeclinedScope string
+	// ConsentLifetime ends new consents after this time, as Google does for an external OAuth client in testing. Zero means never.
+	ConsentLifetime time.Duration
 
-	server   *Server
-	users    map[string]*User
-	sorted   []*User // cache for listedUsers
-	groups   map[string]*Group
-	fault    func(*Request) Fault
-	requests int
+	server     *Server
+	users      map[string]*User
+	sorted     []*User // cache for listedUsers
+	groups     map[string]*Group
+	fault      func(*Request) Fault
+	tokenFault TokenFault
+	requests   int
 }
 
 // AddCustomer adds an empty directory.

@@ -39,7 +39,7 @@ var methods = []Method{
 	},
 	{Name: "users.get", Path: "users/{userKey}", Scope: google.Scopes[0], Fields: userFields, respond: (*Customer).getUser},
 	{
-		Name: "groups.list", Path: "groups", Scope: google.Scopes[1], Parameters: []string{"customer", "maxResults", "pageToken"},
+		Name: "groups.list", Path: "groups", Scope: google.Scopes[1], Parameters: []string{"customer", "userKey", "maxResults", "pageToken"},
 		Fields: "kind,nextPageToken,groups(" + groupFields + ")", DefaultPage: 200, MaxPage: 200, respond: (*Customer).listGroups,
 	},
 	{Name: "groups.get", Path: "groups/{groupKey}", Scope: google.Scopes[1], Fields: groupFields, respond: (*Customer).getGroup},
@@ -69,7 +69,8 @@ type call struct {
 func (s *Server) serveDirectory(w http.ResponseWriter, r *http.Request, m Method) {
 	c, failure := s.authorize(r, m)
 	req := &call{http: r, size: m.DefaultPage}
-	req.Request = Request{Method: m.Name, Group: r.PathValue("groupKey"), User: cmp.Or(r.PathValue("userKey"), r.PathValue("memberKey"))}
+	req.Request = Request{Method: m.Name, Group: r.PathValue("groupKey"), ShowDeleted: r.FormValue("showDeleted") == "true"}
+	req.User = cmp.Or(r.PathValue("userKey"), r.PathValue("memberKey"), r.FormValue("userKey"))
 	if failure.Status == 0 {
 		failure = req.parseQuery(m)
 	}
@@ -141,7 +142,7 @@ func (c *call) parseQuery(m Method) Fault {
 			return Invalid
 		}
 	}
-	if slices.Contains(m.Parameters, "customer") && !query.Has("customer") {
+	if slices.Contains(m.Parameters, "customer") && query.Has("customer") == query.Has("userKey") {
 		return Invalid
 	}
 	return Fault{}
@@ -185,7 +186,7 @@ func (c *Customer) describeUser(u *User) object {
 
 func (c *Customer) listUsers(req *call) (object, Fault) {
 	users := c.listedUsers()
-	if req.http.URL.Query().Get("showDeleted") == "true" {
+	if req.ShowDeleted {
 		users = slices.DeleteFunc(slices.SortedFunc(maps.Values(c.users), func(a, b *User) int { return cmp.Compare(a.ID, b.ID) }),
 			func(u *User) bool { return !u.Deleted })
 	}
@@ -228,8 +229,30 @@ func (c *Customer) describeGroup(g *Group) object {
 }
 
 func (c *Customer) listGroups(req *call) (object, Fault) {
-	groups := slices.SortedFunc(maps.Values(c.groups), func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
+	groups := slices.Collect(maps.Values(c.groups))
+	if req.User != "" {
+		groups = c.groupsOf(req.User)
+	}
+	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
 	return takePage(req, "groups", "groups", groups, c.describeGroup)
+}
+
+// groupsOf returns the groups that name a user's ID or a group's address as a direct member. Google does not document which groups
+// these are, so it assumes the worst: it includes other customers' groups, and omits those that contain everybody.
+func (c *Customer) groupsOf(member string) (groups []*Group) {
+	for _, g := range c.groups {
+		if g.Email == member {
+			member = g.ID
+		}
+	}
+	for _, customer := range c.server.customers {
+		for _, g := range customer.groups {
+			if slices.Contains(g.Members, member) {
+				groups = append(groups, g)
+			}
+		}
+	}
+	return groups
 }
 
 func (c *Customer) findGroup(id string) (*Group, Fault) {

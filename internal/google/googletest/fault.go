@@ -6,8 +6,10 @@ import "net/http"
 type Request struct {
 	Method string // such as "users.list"; see Methods
 	Group  string // the group in the path, if any
-	User   string // the user in the path, if any
+	User   string // the user in the path, or the member whose groups are listed, if any
 	Page   int    // counted from 0
+
+	ShowDeleted bool // the request is for the list of deleted users
 }
 
 // Fault changes a response. The zero value changes nothing.
@@ -34,6 +36,34 @@ var (
 	unauthorized = Fault{Status: http.StatusUnauthorized, Domain: "global", Reason: "authError"}
 	userDeleted  = Fault{Status: http.StatusPreconditionFailed, Domain: "global", Reason: "conditionNotMet"}
 )
+
+// TokenFault is an error of the token endpoint.
+type TokenFault struct {
+	Status                     int
+	Code, Subtype, Description string
+}
+
+// Errors that the token endpoint is known to send.
+var (
+	ReauthenticationRequired = TokenFault{http.StatusBadRequest, "invalid_grant", "invalid_rapt", "reauth related error (invalid_rapt)"}
+
+	invalidGrant  = TokenFault{Status: http.StatusBadRequest, Code: "invalid_grant", Description: "Token has been expired or revoked."}
+	invalidClient = TokenFault{Status: http.StatusUnauthorized, Code: "invalid_client", Description: "Unauthorized"}
+)
+
+// SetTokenFault makes the requests for access tokens fail. The zero value ends that.
+func (c *Customer) SetTokenFault(fault TokenFault) {
+	defer c.lock()()
+	c.tokenFault = fault
+}
+
+func (f TokenFault) write(w http.ResponseWriter) {
+	body := object{"error": f.Code, "error_description": f.Description}
+	if f.Subtype != "" {
+		body["error_subtype"] = f.Subtype
+	}
+	writeJSON(w, f.Status, body)
+}
 
 // SetFault sets the function that decides the fault of each request to the directory, or removes it if fault is nil. The function
 // may be called concurrently. It may block, and may change the directory.

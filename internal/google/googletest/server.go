@@ -1,6 +1,7 @@
 package googletest
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -25,6 +26,7 @@ type Config struct {
 // Server is a running stand-in. It is safe for concurrent use.
 type Server struct {
 	provider  *oidctest.Provider
+	now       func() time.Time
 	onConsent func(refreshToken, client, subject string)
 
 	mu        sync.Mutex // guards the remaining fields, and everything in the customers
@@ -38,12 +40,16 @@ type Server struct {
 type consent struct {
 	client, subject string
 	scopes          []string
+	expires         time.Time // zero if the consent lasts
 	isRevoked       bool
 }
 
 // New starts a stand-in.
 func New(cfg Config) (*Server, error) {
 	s := &Server{onConsent: cfg.OnConsent, secrets: map[string]string{}, consents: map[string]*consent{}, access: map[string]*consent{}}
+	if s.now = cfg.Now; s.now == nil {
+		s.now = time.Now
+	}
 	var err error
 	s.provider, err = oidctest.New(oidctest.Config{
 		Addr: cfg.Addr, Now: cfg.Now, Issuer: directory.GoogleIssuer, Demo: true, LocalEndpoints: true,
@@ -70,21 +76,25 @@ func (s *Server) SetClient(id, secret string, redirectURIs ...string) {
 func (s *Server) Grant(refreshToken, client, subject string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.consents[refreshToken] = &consent{client: client, subject: subject, scopes: google.Scopes}
+	s.consents[refreshToken] = &consent{client: client, subject: subject, scopes: append([]string{"openid", "email"}, google.Scopes...)}
 }
 
-func (s *Server) issueRefreshToken(client, subject string, scopes []string) string {
+func (s *Server) issueRefreshToken(client, subject string, scopes []string) (token string, lifetime time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	granted := &consent{client: client, subject: subject, scopes: scopes}
 	if c, _ := s.findUser(subject); c != nil {
-		scopes = slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == c.DeclinedScope })
+		granted.scopes = slices.DeleteFunc(slices.Clone(scopes), func(scope string) bool { return scope == c.DeclinedScope })
+		if lifetime = c.ConsentLifetime; lifetime > 0 {
+			granted.expires = s.now().Add(lifetime)
+		}
 	}
-	token := "1//" + seal.RandomText(32)
-	s.consents[token] = &consent{client: client, subject: subject, scopes: scopes}
+	token = "1//" + seal.RandomText(32)
+	s.consents[token] = granted
 	if s.onConsent != nil {
 		s.onConsent(token, client, subject)
 	}
-	return token
+	return token, lifetime
 }
 
 // findUser also finds a deleted user. The caller must hold mu.
@@ -119,21 +129,41 @@ func (s *Server) refresh(w http.ResponseWriter, r *http.Request) {
 	defer s.mu.Unlock()
 	client, granted := r.PostFormValue("client_id"), s.consents[r.PostFormValue("refresh_token")]
 	if secret, ok := s.secrets[client]; !ok || secret != r.PostFormValue("client_secret") {
-		writeJSON(w, http.StatusUnauthorized, object{"error": "invalid_client"})
+		invalidClient.write(w)
 		return
 	}
-	if granted != nil && granted.client == client && !granted.isRevoked {
-		if c, user := s.findUser(granted.subject); user != nil && !user.Deleted && !user.Suspended {
-			c.requests++
-			token := "ya29." + seal.RandomText(32)
-			s.access[token] = granted
-			writeJSON(w, http.StatusOK, object{
-				"access_token": token, "expires_in": 3599, "token_type": "Bearer", "scope": strings.Join(granted.scopes, " "),
-			})
-			return
-		}
+	if granted == nil || granted.client != client || granted.isRevoked {
+		invalidGrant.write(w)
+		return
 	}
-	writeJSON(w, http.StatusBadRequest, object{"error": "invalid_grant", "error_description": "Token has been expired or revoked."})
+	c, user := s.findUser(granted.subject)
+	hasExpired := !granted.expires.IsZero() && !s.now().Before(granted.expires)
+	switch {
+	case user == nil, user.Deleted, user.Suspended, hasExpired:
+		invalidGrant.write(w)
+	case c.tokenFault.Status != 0:
+		c.tokenFault.write(w)
+	default:
+		c.requests++
+		token := "ya29." + seal.RandomText(32)
+		s.access[token] = granted
+		body := object{"access_token": token, "expires_in": 3599, "token_type": "Bearer", "scope": strings.Join(granted.scopes, " ")}
+		if slices.Contains(granted.scopes, "openid") {
+			body["id_token"] = newIDToken(granted, user)
+		}
+		writeJSON(w, http.StatusOK, body)
+	}
+}
+
+// newIDToken returns the ID token that comes with a new access token. Unlike Google's, it has no valid signature.
+func newIDToken(granted *consent, user *User) string {
+	claims := object{"iss": directory.GoogleIssuer, "aud": granted.client, "sub": user.ID}
+	if slices.Contains(granted.scopes, "email") {
+		claims["email"] = user.Email
+	}
+	payload, _ := json.Marshal(claims) // Strings always encode.
+	encode := base64.RawURLEncoding.EncodeToString
+	return encode([]byte(`{"alg":"RS256"}`)) + "." + encode(payload) + "." + encode([]byte("unsigned"))
 }
 
 func (s *Server) revoke(w http.ResponseWriter, r *http.Request) {
