@@ -25,6 +25,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 			next.Created = tx.now
 		}
 		next.Report.Failure, next.FailingSince = directory.GoogleSucceeded, 0
+		next.Report.Error, next.Report.Administrator = directory.GoogleError{}, "" // They describe the earlier consent.
 	}
 	next.GoogleConsent = c.GoogleConsent
 	result := tx.putGoogleSettings(o, &next)

@@ -70,6 +70,10 @@ func (s *Service) get(ctx context.Context, call api.Call, _ api.None) (api.Googl
 		Problems: collections.Map(now.view.GoogleProblems(now.o, s.now()).List(), directory.GoogleProblem.String),
 		LastRun:  sync.LastRun.UTCOrNil(), Failure: report.Failure.String(),
 		Applied: toAPIChanges(&report.Applied), Findings: now.describeFindings(call, nil), Created: sync.Created.UTC(),
+		Error: toAPIError(report.Error), ConsentExpires: sync.Expires.UTCOrNil(),
+	}
+	if api.Do.ListUsers.Allows(call.Caller) {
+		out.Administrator = now.describeAdministrator()
 	}
 	if mayRun(now.view, sync.Organization) {
 		out.NextRun = max(nextRun(sync), s.now()).UTCOrNil()

@@ -35,7 +35,8 @@ type reading struct {
 	deleted    map[string]bool         // the selected groups that Google says do not exist
 	unreadable map[string]bool         // the other selected groups
 
-	isListMissing bool // the list of groups has failed
+	isListMissing bool  // the list of groups has failed
+	firstError    error // the first that has made the reading partial
 
 	deselected *reading // the same for the groups that are no longer selected, if their deletion can wait for an owner
 }
@@ -74,6 +75,8 @@ func (r *reading) hasLeft(account, group string) bool {
 }
 
 func (r *reading) isPartial() bool { return len(r.doubted)+len(r.unreadable) > 0 || r.isListMissing }
+
+func (r *reading) noteError(err error) { r.firstError = cmp.Or(r.firstError, err) }
 
 // selectedAccounts returns the members of the selected groups.
 func (r *reading) selectedAccounts() map[string]bool {
@@ -199,16 +202,26 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		}
 	}
 	missing := slices.Sorted(maps.Keys(isManaged))
+	deleted := sync.OnceValue(func() map[string]bool {
+		ids, _ := r.client.DeletedUsers(ctx, r.sync.Customer) // An incomplete list only lacks some proofs.
+		return ids
+	})
 	for i, found := range fetchAll(missing, func(id string) (*google.User, error) { return r.client.User(ctx, id) }) {
 		switch id, isOwn := missing[i], found.err == nil && found.value.CustomerID == r.sync.Customer; {
 		case isOwn && found.value.ID == id:
 			r.accounts[id] = found.value
-		case errors.Is(found.err, google.ErrNotFound):
+		case errors.Is(found.err, google.ErrNotFound), mayMeanDeleted(found.err) && deleted()[id]:
 			r.absent[id] = true
 		case isManaged[id]:
 			r.doubted[id] = true
+			r.noteError(found.err)
 		}
 	}
+}
+
+// mayMeanDeleted reports whether an error may be Google's response about a deleted user, which Google does not document.
+func mayMeanDeleted(err error) bool {
+	return errors.Is(err, google.ErrInvalid) || errors.Is(err, google.ErrDenied)
 }
 
 // addresses returns the case-folded addresses of all accounts.
@@ -229,6 +242,7 @@ func (r reader) findGroups(ctx context.Context, ids, patterns []string) {
 	listed, err := r.client.Groups(ctx, r.sync.Customer)
 	if err != nil {
 		r.isListMissing = true
+		r.noteError(err)
 		r.markUnreadable(r.chosen)
 		return
 	}
@@ -243,6 +257,7 @@ func (r reader) findGroups(ctx context.Context, ids, patterns []string) {
 			r.deleted[id] = true
 		case found.err != nil:
 			r.unreadable[id] = true
+			r.noteError(found.err)
 		default:
 			r.listed[id] = found.value
 		}
@@ -314,7 +329,11 @@ func (r reader) expand(g *group, id string, known map[string]google.Group, lists
 	seen[id] = true
 	list := lists[id]
 	if list.err != nil {
-		return known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
+		isForeign := known[id].ID == "" && (errors.Is(list.err, google.ErrDenied) || errors.Is(list.err, google.ErrNotFound))
+		if !isForeign {
+			r.noteError(list.err)
+		}
+		return isForeign
 	}
 	g.isShort = g.isShort || len(list.value) < directMembers(known[id])
 	if isNested := len(seen) > 1; isNested && countUsers(list.value) < directMembers(known[id]) {
@@ -370,9 +389,10 @@ func (r reader) askForMissingMembers(ctx context.Context, pairs *pairing, leaver
 				}
 			}
 		}
-		doubted := r.askForMembers(ctx, id, byID, slots)
+		doubted, err := r.askForMembers(ctx, id, byID, slots)
 		mu.Lock()
 		defer mu.Unlock()
+		r.noteError(err)
 		for _, user := range doubted {
 			r.doubted[user] = true
 		}
@@ -380,8 +400,9 @@ func (r reader) askForMissingMembers(ctx context.Context, pairs *pairing, leaver
 	})
 }
 
-// askForMembers adds the users who are members to their group, and returns those about whom Google gave no answer.
-func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bool, slots chan struct{}) (doubted []string) {
+// askForMembers adds the users who are members to their group, and returns those about whom Google gave no answer, with the
+// first error.
+func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bool, slots chan struct{}) (doubted []string, first error) {
 	g, users := r.groups[id], slices.Sorted(maps.Keys(byID))
 	derived := sync.OnceValues(func() (map[string]bool, error) {
 		slots <- struct{}{}
@@ -416,15 +437,15 @@ func (r reader) askForMembers(ctx context.Context, id string, byID map[string]bo
 		}
 		members, err := derived()
 		if !members[user] && g.isShort {
-			err = google.ErrInvalid
+			err = cmp.Or(err, google.ErrInvalid)
 		}
 		return members[user], err
 	}) {
 		if found.err != nil {
-			doubted = append(doubted, users[i])
+			doubted, first = append(doubted, users[i]), cmp.Or(first, found.err)
 		} else if found.value {
 			g.members[users[i]] = true
 		}
 	}
-	return doubted
+	return doubted, first
 }

@@ -57,13 +57,14 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		}
 	}
 	r.report.Requests, r.report.Applied, r.report.Failure = now.sync.Requests, directory.GoogleChanges{}, directory.GoogleSucceeded
+	r.report.Error = directory.GoogleError{}
 	if err = r.readAndWrite(ctx); err != nil && !errors.Is(err, errSuperseded) && ctx.Err() == nil {
-		r.report.Failure = classifyFailure(err)
-		s.Logger.WarnContext(ctx, "Google Workspace sync failed", slog.String("organization", string(org)),
-			slog.String("failure", r.report.Failure.String()))
+		r.report.Failure, r.report.Error = classifyFailure(err), toStoredError(err)
 		err = nil
 	}
 	if err == nil {
+		r.logFailure(ctx)
+		r.noteAdministrator(ctx)
 		r.report.Findings = r.findings.byKind
 		if !r.canStoreBindings() {
 			r.report = r.report.WithoutLevel25()
@@ -74,6 +75,18 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		return nil
 	}
 	return err
+}
+
+func (r *run) logFailure(ctx context.Context) {
+	if r.report.Failure != directory.GoogleSucceeded {
+		r.Logger.With(errorAttrs(r.report.Error)...).WarnContext(ctx, "Google Workspace sync failed",
+			slog.String("organization", string(r.sync.Organization)), slog.String("failure", r.report.Failure.String()))
+	}
+}
+
+// markPartial keeps the first error that has left something unread.
+func (r *run) markPartial(err error) {
+	r.report.Failure, r.report.Error = directory.GooglePartial, cmp.Or(r.report.Error, toStoredError(err))
 }
 
 var errEmpty = errors.New("the list of users is empty")
@@ -108,7 +121,7 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	if r.client, err = r.openClient(r.o, r.sync); err != nil {
 		return err
 	}
-	r.client.Pause = r.Pause
+	r.client.IsQuick = false
 	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	users, listErr := r.client.Users(readCtx, r.sync.Customer)
@@ -152,7 +165,7 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
 	r.report.Plan, r.report.Held, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.held, p.waiting, nil, p.findings
 	if read.isPartial() {
-		r.report.Failure = directory.GooglePartial
+		r.markPartial(read.firstError)
 	}
 	return r.apply(ctx, p)
 }

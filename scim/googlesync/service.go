@@ -2,8 +2,6 @@ package googlesync
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"time"
@@ -48,9 +46,11 @@ func (s *Service) sealScope(org directory.OrganizationID, row directory.SecretRo
 	return row.SealContext(s.Identity.Region, s.Identity.Cluster, org)
 }
 
-// newClient returns a client that does not repeat requests, for a caller who waits.
+// newClient returns a client that repeats requests only briefly, for a caller who waits.
 func (s *Service) newClient(c *directory.Connection, token seal.Secret) (*google.Client, error) {
-	client := &google.Client{HTTP: s.HTTP, Credentials: google.Credentials{ClientID: c.ClientID, RefreshToken: token}}
+	client := &google.Client{
+		HTTP: s.HTTP, Credentials: google.Credentials{ClientID: c.ClientID, RefreshToken: token}, Pause: s.Pause, IsQuick: true,
+	}
 	for _, sealed := range []seal.Sealed{c.ClientSecret, c.PreviousSecret} {
 		if len(sealed) == 0 {
 			continue
@@ -76,8 +76,6 @@ func (s *Service) openClient(o *state.Organization, sync *directory.GoogleSync) 
 	}
 	return s.newClient(c, token)
 }
-
-var errNoConsent = fmt.Errorf("%w: the consent or its OAuth client is gone", google.ErrDenied)
 
 func (s *Service) openToken(sync *directory.GoogleSync) (seal.Secret, error) {
 	return s.Keyring.Open(s.sealScope(sync.Organization, directory.GoogleSecretRow), sync.Token)
@@ -158,26 +156,15 @@ func (s *Service) Connect(ctx context.Context, call api.Call, consent Consent) e
 	if err != nil {
 		return explainGoogleError(err)
 	}
-	token, err := s.Keyring.Seal(s.sealScope(org.ID, directory.GoogleSecretRow), consent.RefreshToken)
-	if err == nil {
-		_, err = s.Propose(ctx, call, &command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
-			Connection: c.ID, ClientID: c.ClientID, Customer: administrator.CustomerID, Token: token,
-		}})
+	stored := directory.GoogleConsent{Connection: c.ID, ClientID: c.ClientID, Customer: administrator.CustomerID}
+	if view.Level() >= command.Level25 {
+		stored.Administrator = directory.Fold(administrator.PrimaryEmail)
+		if consent.Lifetime > 0 {
+			stored.Expires = s.now() + directory.Time(consent.Lifetime.Microseconds())
+		}
+	}
+	if stored.Token, err = s.Keyring.Seal(s.sealScope(org.ID, directory.GoogleSecretRow), consent.RefreshToken); err == nil {
+		_, err = s.Propose(ctx, call, &command.ConnectGoogle{GoogleConsent: stored})
 	}
 	return err
-}
-
-// explainGoogleError converts the error of a request that a caller waits for.
-func explainGoogleError(err error) error {
-	if own, ok := errors.AsType[*directory.Error](err); ok {
-		return own
-	}
-	if errors.Is(err, errNoConsent) {
-		return directory.Errorf(directory.KindConflict, "", "the consent or its connection no longer exists; connect Google Workspace again")
-	}
-	if errors.Is(err, google.ErrDenied) {
-		return directory.Errorf(directory.KindConflict, "",
-			"Google denied access to the directory. Enable the Admin SDK API in the OAuth client's project, and consent to both scopes as an administrator who may read users and groups")
-	}
-	return directory.Errorf(directory.KindConflict, "", "Google did not respond as expected; try again")
 }

@@ -200,7 +200,7 @@ func (w writer) adopt(ctx context.Context, s *step, active bool) error {
 func (w writer) reactivate(ctx context.Context, s *step) error {
 	if account, err := w.client.User(ctx, s.id); err != nil || !account.IsActive() {
 		if err != nil && !errors.Is(err, google.ErrNotFound) {
-			w.report.Failure = directory.GooglePartial
+			w.markPartial(err)
 		}
 		return errSkipped
 	}
