@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/oidc"
 )
 
 var logPages = []Page{
@@ -284,6 +285,9 @@ func (req *Request) newSignInRow(row api.SignInRow) signInRow {
 	}
 	if row.Outcome == "refused" {
 		view, format := signInRow{SignInRow: row, ReasonText: explainRefusal(row.Exact)}, "{subject} could not sign in"
+		if oidc.IsKeptOut(row.Measures) {
+			view.ReasonText = keptOutAccount
+		}
 		if view.IsHeld() && row.UserName != "" {
 			format = "A sign-in that may belong to {subject} was held"
 		}

@@ -115,6 +115,7 @@ var signInChecks = []struct {
 
 const (
 	suspendedOrganization = "The service operator has suspended the organization."
+	keptOutAccount        = "The sync with Google Workspace keeps this account out, because a user with its ID or email address was removed here. An owner can readmit it on the Google Workspace page."
 
 	oldAuthentication   = "Too much time has passed since the user signed in at the identity provider."
 	wrongAuthentication = "The user did not use the authentication method that the connection requires."

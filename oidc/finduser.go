@@ -73,6 +73,13 @@ func (s *Service) findOrCreateUser(
 		if refusal == nil && result.Cause != 0 {
 			return resolvedUser{}, s.holdSignIn(ctx, view, connection, id, &result)
 		}
+		if refusal == nil && lacksGoogleUser(o, connection, &result) {
+			refusal = newMatchRefusal(&result, id)
+			refusal.IsKeptOut = view.IsGoogleAccountKeptOut(o, id.ExternalID, directory.Fold(id.address))
+			if !refusal.IsKeptOut && s.lookUpAtGoogle(ctx, connection, id) {
+				continue
+			}
+		}
 		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
 			return resolvedUser{}, refusal
 		}

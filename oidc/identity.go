@@ -28,6 +28,8 @@ type identity struct {
 	// has already been sent.
 	userinfo *userinfoRequest
 	groups   groupList
+	// wasLookedUp is set once the Google sync has been asked about the account.
+	wasLookedUp bool
 	// refreshToken and refreshLifetime are used only by a consent.
 	refreshToken    seal.Secret
 	refreshLifetime time.Duration

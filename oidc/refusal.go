@@ -250,6 +250,8 @@ type Refusal struct {
 	// HoldReference replaces Reference on the page of a held sign-in. It must not be logged, because whoever links the account to an
 	// owner has to get it from the person.
 	HoldReference string
+	// IsKeptOut reports whether the Google sync keeps the account out until an owner readmits it.
+	IsKeptOut bool
 	// Retry, if non-nil, describes a new sign-in that is likely to succeed. The caller should start it without
 	// prompting the user.
 	Retry *StartRequest
@@ -310,6 +312,9 @@ type diagnosticError interface {
 
 // diagnostics returns the wrong value, or the numeric diagnostics of the underlying error, as name=value pairs.
 func (r *Refusal) diagnostics() string {
+	if r.IsKeptOut {
+		return keptOutMeasure
+	}
 	if r.Expected != "" {
 		return directory.FormatMismatch(r.Expected, r.Received)
 	}
@@ -333,6 +338,9 @@ func (s *Service) logRefusal(ctx context.Context, message string, refusal *Refus
 	}
 	if refusal.logRule != 0 {
 		attrs = append(attrs, slog.String("rule", refusal.logRule.String()))
+	}
+	if refusal.IsKeptOut {
+		attrs = append(attrs, slog.Bool("kept_out", true))
 	}
 	if refusal.Provider != "" {
 		attrs = append(attrs, slog.String("provider_error", refusal.Provider))

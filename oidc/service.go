@@ -31,6 +31,10 @@ type Deps struct {
 	Logger   *slog.Logger     // if nil, logs are discarded
 	Metrics  *Metrics         // if nil, metrics are not exported
 	Dev      bool             // development mode: omit the __Host- cookie prefix and allow http endpoints
+
+	// LookUpAtGoogle lets the Google sync provision an account ahead of its next run. It reports whether the account has a user now.
+	// It may be nil.
+	LookUpAtGoogle func(ctx context.Context, org directory.OrganizationID, account string) bool
 }
 
 // Service signs users in through their identity providers. It is safe for concurrent use.

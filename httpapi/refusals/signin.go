@@ -20,6 +20,11 @@ func SignInPage(refusal *oidc.Refusal) Page {
 	switch {
 	case refusal.Reason == oidc.ReasonSuspended:
 		return suspendedPage()
+	case refusal.IsKeptOut: // Google has authenticated the account, so the page tells only its holder.
+		page := pageForClass(oidc.ClassNotProvisioned)
+		page.Message.Text = "This account is kept out, because a user with this account or email address was removed from your organization."
+		page.Message.Advice = "An owner of your organization can readmit the account. Give them your email address and the reference below."
+		return page
 	case refusal.Reason == oidc.ReasonPlan:
 		return Page{http.StatusForbidden, ui.Message{
 			Tone: ui.ToneNotice, Heading: "Your plan does not include single sign-on",

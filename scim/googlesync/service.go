@@ -32,7 +32,8 @@ type Deps struct {
 // Service connects organizations to Google Workspace, and runs their syncs. It is safe for concurrent use.
 type Service struct {
 	Deps
-	runs runSet
+	runs   runSet
+	limits limiter
 }
 
 // New returns a Service. No sync runs until Run is called.

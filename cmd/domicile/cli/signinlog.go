@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/oidc"
 )
 
 func newSignInCommand() *cobra.Command {
@@ -47,6 +48,8 @@ func formatSignInOutcome(r *api.SignInRow) string {
 	switch {
 	case r.More > 0:
 		return fmt.Sprintf("%s, and %d more", r.Exact, r.More)
+	case oidc.IsKeptOut(r.Measures):
+		return r.Exact + ": kept out until an owner readmits the account"
 	case r.Reason != "":
 		return r.Exact
 	case r.Evidence != "":

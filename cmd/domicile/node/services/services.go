@@ -106,6 +106,10 @@ func New(p Parts) (*Services, error) {
 		Identity: identity,
 		Logger:   p.Logger,
 		Metrics:  oidc.NewMetrics(p.Registry),
+
+		LookUpAtGoogle: func(ctx context.Context, org directory.OrganizationID, account string) bool {
+			return s.GoogleSync.LookUp(ctx, org, account)
+		},
 	})
 	var err error
 	s.Local, err = local.New(local.Deps{
