@@ -22,6 +22,7 @@ type setup struct {
 	justInTime bool
 	scim       *scimDialect // nil without directory sync
 	isImported bool         // whether the first users come from an import, and later ones from invitations
+	isGoogle   bool         // whether accounts are at Google, and the Google sync provisions them
 }
 
 var (
@@ -30,8 +31,9 @@ var (
 	withID     = setup{title: "JIT with ID", justInTime: true}
 	withNameID = setup{title: "JIT with NameID", isSAML: true, justInTime: true}
 	withImport = setup{title: "imported", isImported: true}
+	withGoogle = setup{title: "Google", isGoogle: true}
 
-	setups = [...]setup{withEntra, withOkta, withID, withNameID, withImport}
+	setups = [...]setup{withEntra, withOkta, withID, withNameID, withImport, withGoogle}
 )
 
 // person is an employee, with their account at the identity provider.
@@ -59,8 +61,13 @@ type company struct {
 
 func newCompany(t *testing.T, s setup) *company {
 	t.Helper()
-	c := &company{workforce: newWorkforce(t, s.isSAML), setup: s}
-	c.token = c.CreateSCIMToken(c.ID)
+	c := &company{setup: s}
+	if s.isGoogle {
+		c.workforce = newGoogleWorkforce(t)
+	} else {
+		c.workforce = newWorkforce(t, s.isSAML)
+		c.token = c.CreateSCIMToken(c.ID)
+	}
 	c.allowJustInTime(s.justInTime)
 	return c
 }
@@ -119,6 +126,8 @@ func (c *company) add(p *person) {
 func (c *company) hire(p *person) {
 	c.T.Helper()
 	switch _, isTaken := c.State().UserByName(p.email); {
+	case c.isGoogle:
+		c.syncFromGoogle(p, accountActive)
 	case c.scim != nil:
 		c.provisionPerson(p)
 	case !c.justInTime && !isTaken:
@@ -136,18 +145,26 @@ func (c *company) invite(p *person) {
 // announce tells Domicile a person's current names and ID, as far as the setup can.
 func (c *company) announce(p *person) {
 	c.T.Helper()
-	if c.scim != nil {
+	switch {
+	case c.isGoogle:
+		c.syncFromGoogle(p, accountActive)
+	case c.scim != nil:
 		c.mustSendSCIM(c.scim.update(p))
-	} else {
+	default:
 		c.Call("PATCH", "/users/"+p.user, toJSON(object{"email": p.email, "display_name": p.name}), nil)
 	}
 }
 
 func (c *company) setActive(p *person, active bool) {
 	c.T.Helper()
-	if c.scim != nil {
+	switch {
+	case c.isGoogle && active:
+		c.syncFromGoogle(p, accountActive)
+	case c.isGoogle:
+		c.syncFromGoogle(p, accountSuspended)
+	case c.scim != nil:
 		c.mustSendSCIM(c.scim.setActive(p, active))
-	} else {
+	default:
 		c.Call("PATCH", "/users/"+p.user, toJSON(object{"active": active}), nil)
 	}
 }
@@ -156,6 +173,8 @@ func (c *company) setActive(p *person, active bool) {
 func (c *company) remove(p *person) {
 	c.T.Helper()
 	switch c.setActive(p, false); {
+	case c.isGoogle:
+		c.syncFromGoogle(p, accountDeleted)
 	case c.scim == nil:
 		c.Call("DELETE", "/users/"+p.user, "", nil)
 	case c.scim.deletes:

@@ -26,6 +26,7 @@ type workforce struct {
 	*regiontest.SAMLOrg
 	tenant *regiontest.Tenant
 	isSAML bool
+	google *googleDirectory // nil unless the first identity provider is Google
 
 	startsWithAddress bool             // whether people enter their address, which chooses among several connections
 	page              regiontest.Reply // where the last sign-in ended
@@ -99,9 +100,12 @@ func (w *workforce) useSAML(settings string) {
 func (w *workforce) signInWith(a idpAccount) string {
 	w.T.Helper()
 	b := w.NewBrowser()
-	if w.isSAML {
+	switch {
+	case w.isSAML:
 		w.page = w.AnswerSAML(b, w.StartSAML(b), a.fillResponse)
-	} else {
+	case w.tenant.Provider == nil:
+		w.page = w.google.signIn(b, a)
+	default:
 		claims := map[string]any{"email": nil, "name": nil, "preferred_username": nil}
 		for name, value := range a.values("preferred_username", a.nameID) {
 			claims[name] = value

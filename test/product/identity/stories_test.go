@@ -37,29 +37,29 @@ var stories = []struct {
 	results results
 	play    func(c *company) *person
 }{
-	{"First sign-in", results{signsIn, signsIn, newUser, newUser, signsIn}, func(c *company) *person {
+	{"First sign-in", results{signsIn, signsIn, newUser, newUser, signsIn, signsIn}, func(c *company) *person {
 		ann := newPerson("Ann Lee", "ann@acme.example")
 		c.add(ann)
 		return ann
 	}},
-	{"First sign-in with an alias", results{signsIn, signsIn, newUser, newUser, refused}, func(c *company) *person {
+	{"First sign-in with an alias", results{signsIn, signsIn, newUser, newUser, refused, signsIn}, func(c *company) *person {
 		ann := newPerson("Ann Lee", "ann@acme.example")
 		ann.alias = "a.lee@acme.example"
 		c.add(ann)
 		ann.email = ann.alias
 		return ann
 	}},
-	{"New address, Domicile is told first", results{signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
+	{"New address, Domicile is told first", results{signsIn, signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
 		ann := marry(employAnn(c))
 		c.announce(ann)
 		return ann
 	}},
-	{"New address, Ann signs in first", results{signsIn, refused, signsIn, newUser, signsIn}, func(c *company) *person {
+	{"New address, Ann signs in first", results{signsIn, refused, signsIn, newUser, signsIn, signsIn}, func(c *company) *person {
 		return marry(employAnn(c))
 	}},
 	{
 		"New address, but her account still sends the old one",
-		results{signsIn, heldChangedNames, signsIn, heldChangedNames, signsIn}, func(c *company) *person {
+		results{signsIn, heldChangedNames, signsIn, heldChangedNames, signsIn, signsIn}, func(c *company) *person {
 			ann := marry(employAnn(c))
 			ann.alias = "ann@acme.example"
 			c.announce(ann)
@@ -67,17 +67,17 @@ var stories = []struct {
 			return ann
 		},
 	},
-	{"Leaver, deactivated", results{refused, refused, refused, refused, refused}, func(c *company) *person {
+	{"Leaver, deactivated", results{refused, refused, refused, refused, refused, refused}, func(c *company) *person {
 		ann := employAnn(c)
 		c.setActive(ann, false)
 		return ann
 	}},
-	{"Leaver, deleted", results{refused, refused, refused, refused, refused}, func(c *company) *person {
+	{"Leaver, deleted", results{refused, refused, refused, refused, refused, refused}, func(c *company) *person {
 		ann := employAnn(c)
 		c.remove(ann)
 		return ann
 	}},
-	{"Rehire with her old account", results{signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
+	{"Rehire with her old account", results{signsIn, signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
 		ann := employAnn(c)
 		c.setActive(ann, false)
 		c.setActive(ann, true)
@@ -85,7 +85,7 @@ var stories = []struct {
 	}},
 	{
 		"Rehire with a new account",
-		results{heldExternalID, heldExternalID, heldNewAccount, signsIn, heldNewAccount}, func(c *company) *person {
+		results{heldExternalID, heldExternalID, heldNewAccount, signsIn, heldNewAccount, newUser}, func(c *company) *person {
 			ann := employAnn(c)
 			c.setActive(ann, false)
 			ann.id = seal.NewID()
@@ -96,14 +96,14 @@ var stories = []struct {
 	},
 	{
 		"Reused address, Ann is deactivated",
-		results{heldExternalID, heldExternalID, heldLeaver, refused, refused}, func(c *company) *person {
+		results{heldExternalID, heldExternalID, heldLeaver, refused, refused, signsIn}, func(c *company) *person {
 			andre := succeed(employAnn(c))
 			c.setActive(andre.succeeds, false)
 			c.hire(andre)
 			return andre
 		},
 	},
-	{"Reused address, Ann is deleted", results{signsIn, heldExternalID, heldLeaver, refused, signsIn}, func(c *company) *person {
+	{"Reused address, Ann is deleted", results{signsIn, heldExternalID, heldLeaver, refused, signsIn, signsIn}, func(c *company) *person {
 		andre := succeed(employAnn(c))
 		c.remove(andre.succeeds)
 		c.hire(andre)
@@ -111,23 +111,23 @@ var stories = []struct {
 	}},
 	{
 		"Reused address, Domicile is not told",
-		results{heldNewAccount, signsInAsAnn, heldNewAccount, signsInAsAnn, heldNewAccount}, func(c *company) *person {
+		results{heldNewAccount, signsInAsAnn, heldNewAccount, signsInAsAnn, heldNewAccount, refused}, func(c *company) *person {
 			return succeed(employAnn(c))
 		},
 	},
-	{"Recreated account", results{signsIn, signsIn, heldNewAccount, signsIn, heldNewAccount}, func(c *company) *person {
+	{"Recreated account", results{signsIn, signsIn, heldNewAccount, signsIn, heldNewAccount, newUser}, func(c *company) *person {
 		ann := employAnn(c)
 		ann.id = seal.NewID()
 		c.announce(ann)
 		return ann
 	}},
-	{"Contractor", results{signsIn, heldOutsideDomains, refused, refused, heldOutsideDomains}, func(c *company) *person {
+	{"Contractor", results{signsIn, heldOutsideDomains, refused, refused, heldOutsideDomains, refused}, func(c *company) *person {
 		cy := newPerson("Cy Park", "cy@agency.example")
 		c.add(cy)
 		return cy
 	}},
-	{"SCIM is added later", results{signsIn, signsIn, signsIn, signsIn, signsIn}, addSCIMLater},
-	{"Change of provider", results{signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
+	{"SCIM is added later", results{signsIn, signsIn, signsIn, signsIn, signsIn, signsIn}, addSCIMLater},
+	{"Change of provider", results{signsIn, signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
 		ann := employAnn(c)
 		c.tenant.StartProvider()
 		c.tenant.Settings.AuthMethod, c.workforce.isSAML = directory.AuthBasic, false
@@ -137,11 +137,11 @@ var stories = []struct {
 	}},
 	{
 		"Second connection, both are enabled",
-		results{signsIn, signsIn, heldOtherConnection, heldOtherConnection, heldOtherConnection}, func(c *company) *person {
+		results{signsIn, signsIn, heldOtherConnection, heldOtherConnection, heldOtherConnection, signsIn}, func(c *company) *person {
 			return moveToSecondConnection(c, employAnn(c))
 		},
 	},
-	{"Second connection, the first is disabled", results{signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
+	{"Second connection, the first is disabled", results{signsIn, signsIn, signsIn, signsIn, signsIn, signsIn}, func(c *company) *person {
 		ann := moveToSecondConnection(c, employAnn(c))
 		c.Call("POST", "/connections/"+c.Connection.ID+"/disable", "", nil)
 		return ann
@@ -169,9 +169,10 @@ func succeed(leaver *person) *person {
 
 // addSCIMLater starts without directory sync in every setup.
 func addSCIMLater(c *company) *person {
-	c.scim = nil
+	c.scim, c.isGoogle = nil, false
 	c.allowJustInTime(!c.isImported)
 	ann := employAnn(c)
+	c.isGoogle = c.google != nil
 	if c.scim = &entra; c.setup.isSAML {
 		c.scim = &okta
 	}
@@ -219,6 +220,7 @@ func (c *company) resultOf(p *person) result {
 	got := c.signInWith(c.account(p))
 	_, existed := before.User(directory.ResourceID(got))
 	_, exists := c.State().User(directory.ResourceID(got))
+	_, keepsUser := c.State().User(directory.ResourceID(p.user))
 	switch {
 	case got == string(oidc.ReasonHeld):
 		return result("held: " + c.holdOf(c.account(p)).Cause)
@@ -228,6 +230,8 @@ func (c *company) resultOf(p *person) result {
 		return newUser
 	case p.succeeds != nil && got == p.succeeds.user:
 		return signsInAsAnn
+	case c.isGoogle && !keepsUser && c.user(got).ExternalID == p.id && c.access(got).Role == "member":
+		return newUser // A run has created it.
 	case got != p.user:
 		c.T.Fatalf("%s has signed in as %+v", p.name, c.user(got))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/egress"
@@ -34,7 +35,13 @@ type GoogleEnv struct {
 // NewGoogleEnv returns a GoogleEnv that is not connected to Google's directory yet.
 func NewGoogleEnv(t testing.TB) *GoogleEnv {
 	t.Helper()
-	e := NewEnv(t, true)
+	return NewGoogleEnvAtLevel(t, command.MaxLevel)
+}
+
+// NewGoogleEnvAtLevel is like NewGoogleEnv, but its ledger has the given level.
+func NewGoogleEnvAtLevel(t testing.TB, level uint64) *GoogleEnv {
+	t.Helper()
+	e := NewEnvWithLedger(t, fsmtest.New(t, Identity, level), true)
 	server, err := googletest.New(googletest.Config{Now: e.Ledger.Now})
 	if err != nil {
 		t.Fatal(err)
