@@ -34,7 +34,7 @@ func (w *workspace) startWithPatterns(patterns ...string) {
 func (w *workspace) wantGroups(want ...string) {
 	w.t.Helper()
 	var got []string
-	for group := range w.State().Groups(directory.SourceSCIM) {
+	for group := range w.State().AllGroups() {
 		got = append(got, strings.TrimPrefix(group.ExternalID, "g-"))
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {

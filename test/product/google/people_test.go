@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"testing"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -65,6 +64,18 @@ func (w *workspace) hideAccount(name string) {
 			return googletest.Down
 		}
 		return omitting(name)
+	})
+}
+
+var errNoLeader = directory.Errorf(directory.KindUnavailable, "", "there is no leader")
+
+// failChanges fails the changes of a user. Without a user, it fails all SCIM requests.
+func (w *workspace) failChanges(user directory.ResourceID, err error) {
+	w.Ledger.SetBeforeApplyHook(func(c command.Command) error {
+		if change, ok := c.Payload.(*command.ReplaceUser); ok && change.ID == user || user == "" && c.Note != nil {
+			return err
+		}
+		return nil
 	})
 }
 
@@ -144,7 +155,7 @@ func (w *workspace) holds() (all []api.Hold) {
 	w.t.Helper()
 	for query := (api.HoldQuery{}); ; {
 		page := regiontest.MustRunAsOwner(w.Tenant, do.ListHolds, query, "")
-		if all, query.After = append(all, page.Holds...), page.Next; page.Next == "" {
+		if all, query.PageToken = append(all, page.Holds...), page.NextPageToken; page.NextPageToken == "" {
 			return all
 		}
 	}
@@ -230,7 +241,7 @@ func (w *workspace) describeDirectory() (lines []string) {
 	for user := range o.AllUsers() {
 		lines = append(lines, fmt.Sprint(user.ID, " ", user.UserName, " ", user.Active, " ", user.Version))
 	}
-	for group := range o.Groups(directory.SourceSCIM) {
+	for group := range o.AllGroups() {
 		lines = append(lines, fmt.Sprint(group.ID, " ", group.DisplayName, " ", group.Version, " ", slices.Collect(o.MembersOf(group.Number))))
 	}
 	return lines

@@ -1,0 +1,143 @@
+package google
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/test/product/regiontest"
+)
+
+func newWorkspaceAtLevel24(t *testing.T, names ...string) *workspace {
+	t.Parallel()
+	w := &workspace{regiontest.NewGoogleEnvAtLevel(t, command.Level24), t}
+	w.hire(names...)
+	return w
+}
+
+func (w *workspace) raiseLevel() { w.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level25}) }
+
+// markAsOldRelease stores a record that runs of v0.41 wrote.
+func (w *workspace) markAsOldRelease(name string, excluded bool) {
+	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(name).Key, Excluded: excluded}}})
+}
+
+func TestLevel24_runsWorkAndQuestionsWait(t *testing.T) {
+	w := newWorkspaceAtLevel24(t, "ann", "bob", "cy", "dee")
+	w.addNamesakes("eve")
+	w.putGroup("eng", "ann", "bob", "eve")
+	w.Start(true, id("eng"))
+	w.change(suspend, "bob")
+	w.change(remove, "cy")
+	w.change(renameTo("dee.lee"), "dee")
+	w.hire("fay")
+	w.putGroup("eng", "ann", "eve", "fay")
+	sync := w.Sync()
+	w.wantOutcome(sync, "none")
+	w.wantState("active", "ann", "dee", "fay")
+	w.wantState("inactive", "bob", "cy")
+	w.wantMembers("eng", "ann", "fay")
+	w.wantSignIn("dee.lee", w.user("dee").ID)
+	w.wantFinding(sync, "conflict", 1, address("eve"))
+	w.wantQuestions()
+
+	w.raiseLevel()
+	w.wantNobodyChanged()
+	w.wantQuestions("eve")
+	w.wantOnlyReport()
+}
+
+func TestLevel25_firstRunChangesNobody(t *testing.T) {
+	w := newWorkspaceAtLevel24(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "blocked", "outside")
+	w.signIn("outside")
+	members := []string{"active", "signed", "suspended", "deleted", "deactivated", "removed", "erased", "blocked"}
+	w.putGroup("staff", append(members, "deselected")...)
+	w.Start(false, id("staff"))
+	w.signIn("signed")
+	w.change(suspend, "suspended")
+	w.change(remove, "deleted")
+	w.putGroup("staff", members...)
+	w.deactivateAsOwner("deactivated")
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("removed"))
+	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, w.detach("erased"))
+	regiontest.MustRunAsOwner(w.Tenant, do.BlockUser, api.None{}, string(w.user("blocked").ID))
+	w.wantFinding(w.Sync(), "kept_out", 3)
+
+	w.raiseLevel()
+	w.wantFinding(w.wantNobodyChanged(), "kept_out", 3)
+	w.wantQuestions()
+	for _, name := range []string{"active", "signed", "suspended", "deleted", "deselected"} {
+		if binding, ok := w.State().GoogleBinding(id(name)); !ok || binding.User != w.user(name).ID {
+			t.Errorf("%s has the binding %+v", name, binding)
+		}
+	}
+	w.wantOnlyReport()
+	for _, name := range []string{"deselected", "deactivated", "removed", "erased", "blocked"} {
+		if got := w.classifySignIn(name); got != noUser {
+			t.Errorf("the sign-in of %s gave %s", name, got)
+		}
+	}
+	w.change(unsuspend, "suspended")
+	w.Sync()
+	w.wantState("active", "suspended")
+}
+
+func TestLevel25_keepsARemovalWaitingThatWaitedBefore(t *testing.T) {
+	t.Parallel()
+	for name, runsFirst := range map[string]bool{"approved at once": false, "approved after a run": true} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspaceAtLevel24(t, numbered(40)...)
+			w.putGroup("project", numbered(12)...)
+			w.Start(true, id("project"))
+			w.putGroup("project")
+			w.wantOutcome(w.Sync(), "none", "removals_held")
+			if w.raiseLevel(); runsFirst {
+				w.wantOutcome(w.wantNobodyChanged(), "none", "removals_held")
+			}
+			w.wantOutcome(w.Approve(), "none")
+			w.wantLargeRemoval(true)
+		})
+	}
+}
+
+// Gil has signed in with the account "gil", but runs of v0.41 have managed him by the ID of the account "new".
+func TestLevel25_readsWhatEarlierRunsChoseForAUserWithTwoIDs(t *testing.T) {
+	t.Parallel()
+	choice := "user-gil@\x00" + id("new")
+	for name, test := range map[string]struct {
+		record    func(*workspace)
+		questions []string
+		keptOut   []string // the addresses that must not sign in as Gil
+	}{
+		"the externalId":  {func(w *workspace) { w.markAsOldRelease(choice, false) }, nil, []string{"gil"}},
+		"an owner's word": {func(w *workspace) { w.markAsOldRelease(choice, true) }, []string{"gil", "new"}, []string{"gil", "new"}},
+		"nothing":         {func(*workspace) {}, []string{"gil", "new"}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspaceAtLevel24(t, "gil", "new")
+			w.addUser(directory.SourceSCIM, "gil", id("gil"))
+			w.linkAsOldRelease("user-gil", "gil")
+			w.replaceUser("user-gil", "new", address("new"), true)
+			w.Connect()
+			w.markAsOldRelease(id("new"), false)
+			test.record(w)
+			w.Select(true)
+			w.Sync()
+			w.Approve()
+
+			w.raiseLevel()
+			w.wantNobodyChanged()
+			w.wantQuestions(test.questions...)
+			for _, name := range test.keptOut {
+				w.wantKeptFromGil(name)
+			}
+			if len(test.questions) > 0 {
+				w.answerInTurn(newIsGil)
+			}
+			w.wantKeptFromGil("gil")
+			w.wantSignIn("new", "user-gil")
+			w.wantSuspensionsToEndAccess()
+		})
+	}
+}
