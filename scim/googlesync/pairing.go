@@ -63,7 +63,27 @@ func (p *pairing) isOwnAccount(id string) bool {
 	if account := p.accounts[id]; account != nil {
 		return !account.IsGuestUser
 	}
-	return p.absent[id] || p.o.IsManagedGoogleID(id)
+	return p.absent[id] || p.o.IsManagedGoogleID(id) || p.openQuestionAbout(id) != nil
+}
+
+// openQuestionAbout returns the question that a run has asked about an account, or nil if there is none or it is answered.
+func (p *pairing) openQuestionAbout(id string) *directory.Hold {
+	if hold := p.holds[id]; hold != nil && hold.Cause == directory.HoldGoogleAccount && !hold.Declined {
+		return hold
+	}
+	return nil
+}
+
+// askedUsersOf returns the existing candidates of an account's open question, which a rename at Google does not answer.
+func (p *pairing) askedUsersOf(id string) (users []*directory.User) {
+	if hold := p.openQuestionAbout(id); hold != nil {
+		for _, candidate := range hold.Candidates {
+			if user, ok := p.o.User(candidate); ok {
+				users = append(users, user)
+			}
+		}
+	}
+	return users
 }
 
 // googleIDsOf returns the IDs of the accounts that a user may belong to.
@@ -115,9 +135,9 @@ func (p *pairing) holdersOf(account *google.User) (holders []*directory.User) {
 	return holders
 }
 
-// unboundUsersOf returns the users without a binding who have an account's ID or address, unless an owner has ruled them out.
+// unboundUsersOf returns the users without a binding who have, or had, an account's ID or address, unless an owner has ruled them out.
 func (p *pairing) unboundUsersOf(account *google.User) (users []*directory.User) {
-	for _, user := range slices.Concat(p.known[account.ID], p.holdersOf(account)) {
+	for _, user := range slices.Concat(p.known[account.ID], p.holdersOf(account), p.askedUsersOf(account.ID)) {
 		isUnbound := p.idOf[user.ID] == "" && user.Source != directory.SourceRoot
 		if isUnbound && !p.isDeclined(account.ID, user) && !slices.Contains(users, user) {
 			users = append(users, user)
