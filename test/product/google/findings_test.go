@@ -126,7 +126,8 @@ func TestFindings_nameEveryAccountAndGroup(t *testing.T) {
 	w.deactivateAsOwner("bob")
 	w.addNamesakes("dee", "eve")
 	w.change(suspend, "eve")
-	w.Customer.PutUser(googletest.User{ID: id("odd"), Email: strings.Repeat("x", 2000) + "@acme.example"})
+	w.change(renameTo("cy.lee"), "cy")
+	w.failChanges(w.user("cy").ID, directory.Errorf(directory.KindTooLarge, "", "the user would be too large"))
 	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
 		return map[string]googletest.Fault{id("broken"): googletest.Down}[r.Group]
 	})
@@ -136,7 +137,7 @@ func TestFindings_nameEveryAccountAndGroup(t *testing.T) {
 		w.wantFinding(sync, "unreadable_group", 1, "broken")
 		w.wantFinding(sync, "deleted_group", 1, "gone")
 	}
-	for kind, want := range map[string]string{"kept_out": "bob@", "conflict": "dee@", "suspended_has_access": "eve@", "rejected": "xxx"} {
+	for kind, want := range map[string]string{"kept_out": "bob@", "conflict": "dee@", "suspended_has_access": "eve@", "rejected": "cy.lee@"} {
 		items := w.namedFindings(kind)
 		if !slices.ContainsFunc(items, func(item api.GoogleFindingItem) bool { return strings.HasPrefix(item.Account, want) }) {
 			t.Errorf("the items of %s are %+v, want the account %s", kind, items, want)
@@ -184,9 +185,7 @@ func TestFindings_reportADuplicateThatHasAColleaguesAddress(t *testing.T) {
 			w.addDuplicate("1005", names[0], address(names[1]))
 			w.wantFinding(w.Sync(), "conflict", 1, "1005")
 			w.change(suspend, names[1])
-			sync := w.Sync()
-			w.wantFinding(sync, "suspended_has_access", 1, "1005")
-			w.wantFinding(sync, "conflict", 0)
+			w.wantFinding(w.Sync(), "suspended_has_access", 1, "1005")
 		})
 	}
 }

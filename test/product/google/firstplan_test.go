@@ -69,7 +69,8 @@ func TestFirstPlan_matchesTheUsersOfAnotherConnectionByAddress(t *testing.T) {
 func TestFirstPlan_matchesEveryKindOfUser(t *testing.T) {
 	w := newWorkspace(t, "jit", "invited", "okta", "bare", "capitals", "admin2")
 	w.addUser(directory.SourceJIT, "jit", "sub-elsewhere")
-	w.addUser(directory.SourceInvited, "invited", "")
+	invited := string(w.addUser(directory.SourceJIT, "invited", "")) // A new user would replace a pending invitation.
+	regiontest.MustRunAsOwner(w.Tenant, do.ConvertUsers, api.UserConversion{IDs: []string{invited}, To: "invited"}, "")
 	w.addUser(directory.SourceSCIM, "okta", "00u1")
 	w.addUser(directory.SourceSCIM, "bare", "")
 	w.addUser(directory.SourceJIT, "capitals", "")

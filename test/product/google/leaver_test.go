@@ -115,9 +115,14 @@ func TestSync_keepsOutALeaverWhoWasInactiveAtTheFirstConsent(t *testing.T) {
 			if test.isReplaced { // The invitation is for the next holder of the address.
 				regiontest.MustRunAsOwner(w.Tenant, do.InviteUser, api.NewUser{Email: address("ann"), Confirm: true}, "")
 			}
-			w.wantFinding(w.Sync(), "kept_out", 1)
+			sync := w.Sync()
 			w.wantState("missing", "ann")
-			regiontest.MustRunAsOwner(w.Tenant, do.ReadmitGoogleUser, api.GoogleReadmission{Email: address("ann.lee")}, "")
+			if test.isUnrecorded && test.externalID == "" {
+				w.answerAbout("ann", differentPerson)
+			} else {
+				w.wantFinding(sync, "kept_out", 1)
+				w.readmit("ann.lee")
+			}
 			w.Sync()
 			w.wantState("active", "ann")
 		})

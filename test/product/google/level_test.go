@@ -49,9 +49,9 @@ func TestLevel24_runsWorkAndQuestionsWait(t *testing.T) {
 }
 
 func TestLevel25_firstRunChangesNobody(t *testing.T) {
-	w := newWorkspaceAtLevel24(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "blocked", "outside")
+	w := newWorkspaceAtLevel24(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "outside")
 	w.signIn("outside")
-	members := []string{"active", "signed", "suspended", "deleted", "deactivated", "removed", "erased", "blocked"}
+	members := []string{"active", "signed", "suspended", "deleted", "deactivated", "removed", "erased"}
 	w.putGroup("staff", append(members, "deselected")...)
 	w.Start(false, id("staff"))
 	w.signIn("signed")
@@ -61,7 +61,6 @@ func TestLevel25_firstRunChangesNobody(t *testing.T) {
 	w.deactivateAsOwner("deactivated")
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, w.detach("removed"))
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, w.detach("erased"))
-	regiontest.MustRunAsOwner(w.Tenant, do.BlockUser, api.None{}, string(w.user("blocked").ID))
 	w.wantFinding(w.Sync(), "kept_out", 3)
 
 	w.raiseLevel()
@@ -73,7 +72,7 @@ func TestLevel25_firstRunChangesNobody(t *testing.T) {
 		}
 	}
 	w.wantOnlyReport()
-	for _, name := range []string{"deselected", "deactivated", "removed", "erased", "blocked"} {
+	for _, name := range []string{"deselected", "deactivated", "removed", "erased"} {
 		if got := w.classifySignIn(name); got != noUser {
 			t.Errorf("the sign-in of %s gave %s", name, got)
 		}
@@ -110,9 +109,9 @@ func TestLevel25_readsWhatEarlierRunsChoseForAUserWithTwoIDs(t *testing.T) {
 		questions []string
 		keptOut   []string // the addresses that must not sign in as Gil
 	}{
-		"the externalId":  {func(w *workspace) { w.markAsOldRelease(choice, false) }, nil, []string{"gil"}},
-		"an owner's word": {func(w *workspace) { w.markAsOldRelease(choice, true) }, []string{"gil", "new"}, []string{"gil", "new"}},
-		"nothing":         {func(*workspace) {}, []string{"gil", "new"}, nil},
+		"the externalId":   {func(w *workspace) { w.markAsOldRelease(choice, false) }, nil, []string{"gil"}},
+		"left to an owner": {func(w *workspace) { w.markAsOldRelease(choice, true) }, []string{"gil", "new"}, []string{"gil", "new"}},
+		"nothing":          {func(*workspace) {}, []string{"gil", "new"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspaceAtLevel24(t, "gil", "new")

@@ -156,7 +156,11 @@ func TestSync_holdsTheGroupOfAConvertedOwnerWhomAListOmits(t *testing.T) {
 				}
 				return faults[r.Method]
 			})
-			w.wantOutcome(w.Sync(), "none", "removals_held")
+			failure := "none"
+			if _, isInDoubt := faults["users.get"]; isInDoubt { // A conversion does not end the binding.
+				failure = "partial"
+			}
+			w.wantOutcome(w.Sync(), failure, "removals_held")
 			w.wantState("active", "ann")
 			w.wantMembers("admins", "ann")
 

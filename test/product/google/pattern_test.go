@@ -1,12 +1,13 @@
 package google
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
 	"domicile/test/product/regiontest"
@@ -188,8 +189,12 @@ func TestPatterns_areValidated(t *testing.T) {
 	for name, patterns := range map[string][]string{
 		"too many": many, "empty": {""}, "too long": {strings.Repeat("a*", 500)}, "nothing selected": {},
 	} {
-		if _, err := w.trySelection(map[string]any{"patterns": patterns}); directory.KindOf(err) != directory.KindInvalid {
-			t.Errorf("%s: got %v, want an invalid request", name, err)
+		body, _ := json.Marshal(map[string]any{"patterns": patterns})
+		reply := (&regiontest.AdminEnv{Env: w.Env}).Do(regiontest.AdminRequest{
+			Method: http.MethodPatch, Path: regiontest.OrganizationsPath + "/acme/google-sync", Body: string(body),
+		})
+		if reply.Status != http.StatusBadRequest {
+			t.Errorf("%s: status %d: %s", name, reply.Status, reply.Body)
 		}
 	}
 }

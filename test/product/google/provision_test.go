@@ -103,7 +103,7 @@ func TestSync_writesAppearAsThoseOfAnIdentityProvider(t *testing.T) {
 }
 
 func TestSync_takesOverOnlyByGoogleID(t *testing.T) {
-	w := newWorkspace(t, "jit", "linked", "earlier", "namesake", "outside")
+	w := newWorkspace(t, "jit", "linked", "earlier", "outside")
 	w.putGroup("eng", "jit", "linked", "earlier", "namesake")
 	w.signIn("jit")
 	w.signIn("outside")
@@ -113,7 +113,9 @@ func TestSync_takesOverOnlyByGoogleID(t *testing.T) {
 	}
 	w.signIn("linked")
 	namesake, foreign := w.addUser(directory.SourceSCIM, "namesake", "00u1"), w.addUser(directory.SourceSCIM, "foreign", "12345")
-	sync := w.Start(false, id("eng"))
+	w.Start(false, id("eng"))
+	w.hire("namesake") // Only a first plan matches by address.
+	sync := w.Sync()
 	for name, id := range want {
 		if user := w.user(name); user == nil || user.ID != id || user.Source != directory.SourceSCIM || !user.Active {
 			t.Errorf("%s is %+v", name, user)

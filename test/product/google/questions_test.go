@@ -110,6 +110,15 @@ func TestQuestions_refusalKeepsTheAccountOutUntilItIsAllowed(t *testing.T) {
 	w.wantQuestions("ann")
 }
 
+func TestQuestions_outlastARenameAtGoogle(t *testing.T) {
+	w := newAskingWorkspace(t, "ann")
+	w.change(renameTo("ann.lee"), "ann")
+	w.wantNobodyChanged()
+	w.wantQuestions("ann")
+	w.change(suspend, "ann")
+	w.wantFinding(w.Sync(), "suspended_has_access", 1, address("ann"))
+}
+
 func TestQuestions_endWithASignIn(t *testing.T) {
 	w := newAskingWorkspace(t, "ann")
 	w.wantSignIn("ann", "user-ann")

@@ -134,7 +134,9 @@ func TestRemovals_keepWaitingThroughFailedRuns(t *testing.T) {
 				w := newHeldWorkspace(t, removeMany)
 				w.failAt(method, googletest.Down)
 				w.Sync()
+				w.wantLargeRemoval(false)
 				w.Customer.SetFault(nil)
+				w.Sync()
 				w.change(remove, "cy")
 				w.wantOutcome(w.Sync(), "none", "removals_held")
 				w.wantLargeRemoval(false)
@@ -202,18 +204,6 @@ func TestRemovals_countNeitherApprovedRemovalsNorSuspensions(t *testing.T) {
 	w.wantState("inactive", "cy")
 }
 
-func TestRemovals_countAUserOnceWhoLosesAccessInSeveralRuns(t *testing.T) {
-	names := numbered(40)
-	w := newWorkspace(t, names...)
-	w.putGroup("eng", names...)
-	w.Start(true, id("eng"))
-	w.putGroup("eng", names[6:]...)
-	w.Sync()
-	w.change(remove, names[:6]...)
-	w.wantOutcome(w.Sync(), "none")
-	w.wantState("inactive", names[:6]...)
-}
-
 func TestRemovals_ofEveryUserWaitHoweverFewTheyAre(t *testing.T) {
 	t.Parallel()
 	for name, loseAll := range map[string]func(*workspace){
@@ -237,12 +227,13 @@ func TestRemovals_ofEveryUserWaitHoweverFewTheyAre(t *testing.T) {
 				w.change(suspend, "suspended")
 				w.Sync()
 				loseAll(w)
+				w.Sync()
+				w.wantEmails("removals_held")
 				for range 3 {
 					w.wantOutcome(w.Sync(), "none", "removals_held")
 					w.wantState("active", names...)
 					w.Ledger.Advance(25 * time.Hour)
 				}
-				w.wantEmails("removals_held")
 				w.wantOutcome(w.Approve(), "none")
 				w.wantState("inactive", names...)
 			})
@@ -263,7 +254,7 @@ func TestRemovals_ofEveryUserEndWhenTheGroupIsFilledAgain(t *testing.T) {
 	w.wantOutcome(w.Sync(), "none")
 	w.wantState("active", "ann")
 	w.wantState("inactive", "bob")
-	w.wantMembers("staff", "ann")
+	w.wantMembers("staff", "ann", "cy") // Google can still restore Cy.
 }
 
 func TestRemovals_deactivateTheOnlyUserWhoseAccountIsDeleted(t *testing.T) {

@@ -123,14 +123,13 @@ func TestSync_firstPlanChangesWithTheSelectionAndNamesWhoReturns(t *testing.T) {
 
 func TestSync_emailsAgainAboutANewHoldOrAnotherSuspendedUser(t *testing.T) {
 	names := numbered(40)
-	w := newWorkspace(t, append(names, "ann", "bob")...)
-	w.addUser(directory.SourceJIT, "ann", "")
-	w.addUser(directory.SourceJIT, "bob", "")
+	w := newWorkspace(t, names...)
 	w.Start(true)
+	w.addNamesakes("ann", "bob")
 	w.change(remove, names[:11]...)
 	w.change(suspend, "ann")
 	w.Sync()
-	w.change(remove, names[11])
+	w.change(remove, names[11:22]...)
 	w.change(suspend, "bob")
 	w.Approve()
 	w.Sync()
@@ -158,8 +157,14 @@ func TestSync_leavesASuspendedUserToTheOwnerWhoDetachedIt(t *testing.T) {
 	w.wantState("inactive", "ann")
 }
 
+// chooseUser answers the question about an account that several users have the ID of.
+func (w *workspace) chooseUser(account string, user directory.ResourceID) {
+	w.t.Helper()
+	w.answerInTurn(accountAnswer{account, api.HoldAnswer{Answer: "same_person", User: string(user)}})
+}
+
 // An earlier identity provider has left two users with Ann's ID, and has deactivated one of them.
-func TestSync_followsTheActiveOneOfTwoUsersWithTheSameID(t *testing.T) {
+func TestSync_followsTheChosenOneOfTwoUsersWithTheSameID(t *testing.T) {
 	for _, current := range []string{"first", "second"} {
 		t.Run(current, func(t *testing.T) {
 			w := newWorkspace(t, "ann")
@@ -169,6 +174,7 @@ func TestSync_followsTheActiveOneOfTwoUsersWithTheSameID(t *testing.T) {
 				w.Propose(&command.CreateUser{ID: directory.ResourceID(name), Source: directory.SourceSCIM, UserFields: fields})
 			}
 			w.Start(true)
+			w.chooseUser("ann", directory.ResourceID(current))
 			for _, isSuspended := range []bool{false, true, false} {
 				w.change(func(u *googletest.User) { u.Suspended = isSuspended }, "ann")
 				w.Sync()
@@ -182,7 +188,7 @@ func TestSync_followsTheActiveOneOfTwoUsersWithTheSameID(t *testing.T) {
 	}
 }
 
-func TestSync_deactivatesAllProvisionedUsersWithTheSameIDInOneRun(t *testing.T) {
+func TestSync_deactivatesTheChosenOneOfThreeUsersWithTheSameIDAndReportsTheOthers(t *testing.T) {
 	for name, leave := range map[string]func(*workspace){
 		"suspended":  func(w *workspace) { w.change(suspend, "ann") },
 		"deleted":    func(w *workspace) { w.change(remove, "ann") },
@@ -193,28 +199,27 @@ func TestSync_deactivatesAllProvisionedUsersWithTheSameIDInOneRun(t *testing.T) 
 			for _, name := range []string{"ann", "second", "third"} {
 				w.addUser(directory.SourceSCIM, name, id("ann"))
 			}
-			syncAndWantActive := func(want directory.ResourceID) {
-				t.Helper()
-				w.wantOutcome(w.Sync(), "none")
-				for user := range w.State().UsersByExternalID(id("ann")) {
-					if user.Active != (user.ID == want) {
-						t.Errorf("%s is active: %t", user.ID, user.Active)
-					}
-				}
-			}
 			w.putGroup("eng", "ann", "bob")
 			w.Start(false, id("eng"))
+			w.chooseUser("ann", "user-ann")
 			leave(w)
-			syncAndWantActive("")
+			finding := "suspended_has_access"
+			if name == "deselected" {
+				finding = "conflict"
+			}
+			w.wantFinding(w.Sync(), finding, 2, address("second"), address("third"))
+			w.wantActive(false, "ann")
 			w.hire("ann")
 			w.putGroup("eng", "ann", "bob")
-			syncAndWantActive("user-ann")
+			w.wantOutcome(w.Sync(), "none")
+			w.wantActive(true, "ann")
+			w.wantSignIn("ann", "user-ann")
 		})
 	}
 }
 
 // An earlier identity provider has deactivated Ann's user and created another one. She has not signed in since.
-func TestSync_followsTheActiveUserWhileTheInactiveOneIsLinked(t *testing.T) {
+func TestSync_followsTheChosenUserWhileTheInactiveOneIsLinked(t *testing.T) {
 	w := newWorkspace(t, "ann")
 	old := w.addUser(directory.SourceSCIM, "ann", id("ann"))
 	w.signIn("ann")
@@ -223,6 +228,7 @@ func TestSync_followsTheActiveUserWhileTheInactiveOneIsLinked(t *testing.T) {
 	w.Propose(&command.ReplaceUser{ID: old, UserFields: fields})
 	current := w.addUser(directory.SourceSCIM, "current", id("ann"))
 	w.Start(true)
+	w.chooseUser("ann", current)
 	for _, isSuspended := range []bool{true, false} {
 		w.change(func(u *googletest.User) { u.Suspended = isSuspended }, "ann")
 		w.Sync()

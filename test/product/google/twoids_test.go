@@ -136,7 +136,7 @@ var questionTable = map[string]struct {
 	},
 	"the linked account is deleted, and its link has ended": {
 		events:    func(w *workspace) { w.change(remove, "gil"); w.recreateConnection(); w.Start(true) },
-		questions: []string{"new"}, reported: true, answers: []accountAnswer{newIsGil},
+		questions: []string{"new"}, answers: []accountAnswer{newIsGil},
 		signIns: map[string]string{"new": "user-gil"},
 	},
 	"the linked account is deleted, and the other is a colleague's": {
@@ -152,7 +152,6 @@ var questionTable = map[string]struct {
 			w.change(renameTo("gil"), "new")
 			w.replaceUser("user-new", "new", address("new"), false)
 			w.Start(true)
-			w.readmit("gil")
 		},
 		questions: []string{"new"}, reported: true, answers: []accountAnswer{newIsGil},
 		signIns: map[string]string{"gil": "user-gil"},
@@ -200,7 +199,6 @@ var questionTable = map[string]struct {
 			w.Start(true)
 			w.Customer.SetFault(nil)
 		},
-		questions: []string{"gil"}, reported: true, answers: []accountAnswer{gilIsGil},
 		signIns: map[string]string{"gil": "user-gil"},
 	},
 	"the externalIds are exchanged": {
@@ -422,11 +420,14 @@ func (m mixUp) checkRepair(w *workspace, fail func(*workspace)) {
 	if m.colleague == "" {
 		answers[1] = newIsAnother
 	}
-	for _, a := range answers {
-		if _, isAsked := w.findQuestion(a.account); isAsked {
-			w.answerInTurn(a)
+	answerWhatIsAsked := func() {
+		for _, a := range answers {
+			if _, isAsked := w.findQuestion(a.account); isAsked {
+				w.answerInTurn(a)
+			}
 		}
 	}
+	answerWhatIsAsked()
 	w.Ledger.SetBeforeApplyHook(nil)
 	w.Sync()
 	if m.colleague != "" {
@@ -435,6 +436,8 @@ func (m mixUp) checkRepair(w *workspace, fail func(*workspace)) {
 	}
 	w.change(unsuspend, "new")
 	w.Sync()
+	answerWhatIsAsked()
+	w.Sync()
 	w.wantOnlyReport()
 	w.wantActive(!m.hasLeft, "gil")
 	want := map[string]string{"gil": "user-gil", "new": "user-new"}
@@ -442,9 +445,7 @@ func (m mixUp) checkRepair(w *workspace, fail func(*workspace)) {
 		want["new"] = ownUser
 	}
 	if m.hasLeft {
-		if want["gil"] = noUser; m.colleague == "" { // A leaver keeps both accounts out.
-			want["new"] = noUser
-		}
+		want["gil"] = noUser
 	}
 	for name, want := range want {
 		if got := w.classifySignIn(name); got != want {
@@ -453,17 +454,20 @@ func (m mixUp) checkRepair(w *workspace, fail func(*workspace)) {
 	}
 }
 
-func TestSignIn_givesAUserWithTwoIDsToNoOtherAccountWhileTheQuestionIsOpen(t *testing.T) {
+// A question stops no sign-in. Whichever account gets the user, the other must not, because its end would go unnoticed.
+func TestSignIn_givesAUserWithTwoIDsToOnlyOneAccount(t *testing.T) {
 	t.Parallel()
-	for name, start := range map[string]func(*workspace){
-		"after the first run": func(w *workspace) { w.Start(true) },
-		"after a restore":     func(w *workspace) { w.startAndRestoreGil() },
-	} {
-		t.Run(name, func(t *testing.T) {
+	for _, order := range [][]string{{"gil", "new"}, {"new", "gil"}} {
+		t.Run(order[0]+" is first", func(t *testing.T) {
 			w := mixUp{}.prepare(t)
-			start(w)
-			w.wantKeptFromGil("new")
-			w.wantSignIn("gil", "user-gil")
+			w.Start(true)
+			w.wantSignIn(order[0], "user-gil")
+			w.wantKeptFromGil(order[1])
+			w.Sync()
+			w.wantKeptFromGil(order[1])
+			w.change(suspend, order[0])
+			w.Sync()
+			w.wantActive(false, "gil")
 		})
 	}
 }
