@@ -37,6 +37,7 @@
 //     release would, even though the groups keep changing.
 //   - From v0.19 on, old and new nodes have the same digest while full logs evict rows and users are erased. So does a node that
 //     joins from a snapshot after the upgrade. The old release's audit exports still verify (fulllogs.go).
+//   - From v0.41 on, the Google sync changes no user or group that the old release has synced (google.go).
 //   - After the upgrade, an older release of the same level still runs, and a release of a lower level rejects the
 //     data.
 //

@@ -23,10 +23,14 @@ import (
 type release struct {
 	version, commit string
 	hasFullLogs     bool // whether the upgrade is tested with full logs
+	hasGoogleSync   bool
 }
 
 // firstWithFullLogs is the oldest release that is upgraded with full logs, which take long to write.
 const firstWithFullLogs = "v0.19"
+
+// firstWithGoogleSync is the oldest release that can sync from Google Workspace.
+const firstWithGoogleSync = "v0.41"
 
 func readReleases() ([]release, error) {
 	text, err := os.ReadFile("RELEASES")
@@ -34,11 +38,12 @@ func readReleases() ([]release, error) {
 		return nil, err
 	}
 	var list []release
-	hasFullLogs := false
+	hasFullLogs, hasGoogleSync := false, false
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) > 1 && fields[0] != "#" {
 			hasFullLogs = hasFullLogs || fields[0] == firstWithFullLogs
-			list = append(list, release{fields[0], fields[1], hasFullLogs})
+			hasGoogleSync = hasGoogleSync || fields[0] == firstWithGoogleSync
+			list = append(list, release{fields[0], fields[1], hasFullLogs, hasGoogleSync})
 		}
 	}
 	if len(list) == 0 {
@@ -106,7 +111,22 @@ const (
 	ifLowerLevel               // the old release has a lower level than the current one
 	ifSameLevel                // the old release has the same level as the current one
 	ifFullLogs                 // the old release is firstWithFullLogs or later
+	ifGoogleSync               // the old release is firstWithGoogleSync or later
 )
+
+func (c stepCondition) isMet(from release, level uint64) bool {
+	switch c {
+	case ifLowerLevel:
+		return level < command.MaxLevel
+	case ifSameLevel:
+		return level == command.MaxLevel
+	case ifFullLogs:
+		return from.hasFullLogs
+	case ifGoogleSync:
+		return from.hasGoogleSync
+	}
+	return true
+}
 
 // These constants set the number of clients during an upgrade, and the pause between writes.
 const (
@@ -130,10 +150,18 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 		return err
 	}
 	defer users.close()
+	workspace, err := newGoogleFixture()
+	if err != nil {
+		return err
+	}
+	defer workspace.google.Close()
 	configure := func(node int, c *config.Config) {
 		users.applyNodeConfig(node, c)
 		if from.hasFullLogs {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} // see forwardingProxy
+		}
+		if from.hasGoogleSync {
+			c.IdP.GoogleURL = workspace.google.URL()
 		}
 	}
 	r, err := region.Start(ctx, region.Options{
@@ -183,9 +211,8 @@ func runUpgradeTest(ctx context.Context, s settings, from release, dir string) e
 	if from.version == build.Version() {
 		witnesses = 1 // A node that restarts with the same release forgets the last comparison, and may wait a day for the next.
 	}
-	for _, step := range upgradeSteps(clients, users, logs, leader, old, s.binary, before.Level, witnesses) {
-		if older := before.Level < command.MaxLevel; step.condition == ifLowerLevel && !older ||
-			step.condition == ifSameLevel && older || step.condition == ifFullLogs && !from.hasFullLogs {
+	for _, step := range upgradeSteps(clients, users, logs, workspace, leader, old, s.binary, before.Level, witnesses) {
+		if !step.condition.isMet(from, before.Level) {
 			continue
 		}
 		began := time.Now()
@@ -211,7 +238,8 @@ func gomaxprocsCommandPrefix(node int) []string {
 
 // upgradeSteps returns the steps of the upgrade test in order. The leader is upgraded last.
 func upgradeSteps(
-	clients *testCluster, users *signInFixture, logs *fullLogs, leader *testNode, old, current string, level uint64, witnesses int,
+	clients *testCluster, users *signInFixture, logs *fullLogs, workspace *googleFixture, leader *testNode,
+	old, current string, level uint64, witnesses int,
 ) []upgradeStep {
 	r, followers := clients.region, clients.nodesExcept(leader)
 	restartWith := func(tn *testNode, binary string) func(context.Context) error {
@@ -239,6 +267,9 @@ func upgradeSteps(
 	}
 	return []upgradeStep{
 		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
+		{"the old release syncs an organization from Google", func(ctx context.Context) error {
+			return workspace.setUp(ctx, r, users.login)
+		}, ifGoogleSync},
 		{"the logs of an organization are full", func(ctx context.Context) error {
 			clients.gate.Lock() // The clients would slow this down, and would grow the data that each audit reads.
 			defer clients.gate.Unlock()
@@ -265,6 +296,8 @@ func upgradeSteps(
 		{"features of the current level work", func(ctx context.Context) error {
 			return endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent)
 		}, always},
+		{"the first runs of the Google sync change nobody", workspace.checkNobodyChanges, ifGoogleSync},
+		{"the Google sync follows the same accounts as before", workspace.checkAccountsAreFollowed, ifGoogleSync},
 		{
 			"the nodes compare their full state and find no difference",
 			func(ctx context.Context) error { return r.AwaitMatchingState(ctx, witnesses) }, always,
