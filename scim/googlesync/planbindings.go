@@ -73,7 +73,9 @@ func (p *planner) planQuestions() {
 	for _, account := range p.unboundAccounts() {
 		users := p.candidatesOf(account)
 		isRelevant := account.IsActive() && p.isSelected(account.ID) || slices.ContainsFunc(users, p.hasAccess)
-		if len(users) > 0 && isRelevant && !p.isKeptOut(account) {
+		// A deactivated duplicate keeps the account out, although the person may go on with the active user who has its ID.
+		isInUse := slices.ContainsFunc(p.known[account.ID], p.hasAccess)
+		if len(users) > 0 && isRelevant && (isInUse || !p.isKeptOut(account)) {
 			p.findings.add(directory.FoundConflict, string(users[0].ID), p.subjectOf(account.ID))
 			p.ask(account, users)
 			isAsked[account.ID] = true

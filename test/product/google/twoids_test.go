@@ -226,12 +226,12 @@ var questionTable = map[string]struct {
 		signIns: map[string]string{"new": noUser},
 	},
 	"Gil is deleted and restored": {
-		events:    func(w *workspace) { w.startAndRestoreGil(); w.readmit("gil") },
+		events:    func(w *workspace) { w.startAndRestoreGil() },
 		questions: []string{"gil", "new"}, answers: []accountAnswer{gilIsGil},
 		signIns: map[string]string{"gil": "user-gil", "new": ownUser},
 	},
 	"Gil is deleted, renamed at Google, and restored": {
-		events:    func(w *workspace) { w.startAndRestoreGil(); w.change(renameTo("gil.lee"), "gil"); w.readmit("gil.lee") },
+		events:    func(w *workspace) { w.startAndRestoreGil(); w.change(renameTo("gil.lee"), "gil") },
 		questions: []string{"gil", "new"}, answers: []accountAnswer{gilIsGil},
 		signIns: map[string]string{"gil.lee": "user-gil", "new": ownUser},
 	},
