@@ -346,6 +346,10 @@ func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {
 			ids = append(ids, s.ID)
 		}
+		// Only a user who is back shows whether the undo must also reactivate them.
+		if _, isUser := s.payload.(*command.RestoreUser); isUser && r.touched[s.key()] {
+			return r.tryStep(now, s)
+		}
 		return now
 	}}
 	p.run()

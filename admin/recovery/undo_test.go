@@ -231,3 +231,16 @@ func TestRecover_undoGivesADeactivatedAndDeletedUserTheirAddressBack(t *testing.
 		t.Errorf("the deleted user is %+v; steps: %+v", deleted, undone.Steps)
 	}
 }
+
+func TestRecover_undoReactivatesAUserWhomItHasDeactivatedAndDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.MustApply(acme, newReplaceUserCommand(w.user("ann"), w.user("ann"), false))
+	w.MustApply(acme, &command.DeleteUser{ID: "ann"})
+	name := w.takeBackup()
+	w.MustApply(acme, &command.RestoreUser{ID: "ann"})
+	w.MustApply(acme, newReplaceUserCommand(w.user("ann"), w.user("ann"), true))
+	undone := w.undo(w.restore(api.Recovery{Backup: name, RemoveNewer: true}))
+	if !w.user("ann").Active {
+		t.Errorf("Ann is not active after the undo: %+v", undone.Steps)
+	}
+}
