@@ -4,8 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"domicile/fsm/directory"
+	"time"
 )
 
 // googleModel records the history of an organization's sync. Unless a comment says otherwise, the keys are Google's IDs.
@@ -15,40 +14,20 @@ type googleModel struct {
 	overtakings int
 	stoppedRun  *googleRun // the run that other steps are overtaking, if any
 
-	seen     map[string]bool // the accounts that a run may have taken over
-	managed  map[string]bool // the accounts that a run has certainly created or taken over
-	selected map[string]bool // the managed accounts that the selection has certainly included
+	selected map[string]bool // the bound accounts that the selection has certainly included
 
 	// removed holds the accounts of the users whom somebody other than a run has removed, by user ID. No run may bring them back.
 	removed map[string][]string
 	// mayStayOut holds the IDs and addresses that a run may keep out.
 	mayStayOut map[string]bool
+	removalModel
 }
 
 func newGoogleModel() googleModel {
 	return googleModel{
-		seen: map[string]bool{}, managed: map[string]bool{}, selected: map[string]bool{},
-		removed: map[string][]string{}, mayStayOut: map[string]bool{},
+		selected: map[string]bool{}, removed: map[string][]string{}, mayStayOut: map[string]bool{},
+		removalModel: removalModel{unapproved: map[string]time.Time{}},
 	}
-}
-
-// googleIDsOf returns the accounts that a user's externalId and links name.
-func (t *transition) googleIDsOf(o *observation, user object) (ids []string) {
-	candidates := []string{user.getString("external_id")}
-	for _, link := range o.filterResources("link", fieldIs("user", user.id()), fieldIs("issuer", directory.GoogleIssuer)) {
-		candidates = append(candidates, link.getString("subject"))
-	}
-	for _, id := range candidates {
-		if strings.HasPrefix(id, "id-"+t.workspace.truth.customer) && !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-// findUsersOf returns the users that an account's ID names.
-func (t *transition) findUsersOf(o *observation, id string) []object {
-	return o.filterResources("user", func(user object) bool { return slices.Contains(t.googleIDsOf(o, user), id) })
 }
 
 // findProvisionedUser returns the provisioned user with an account's ID, or the only active one of several. Otherwise it returns nil.
@@ -69,16 +48,20 @@ func (t *transition) checkGoogleSync() {
 		return
 	}
 	t.checkGoogleSettings()
+	t.checkBindings()
+	t.checkQuestions()
+	t.checkErasedAccounts()
 	if t.run == nil {
 		t.recordRemovals()
 		t.recordNamesInFlight()
 		return
 	}
 	changed := diffFacts(t.before.facts, t.after.facts)
+	hasChanged := len(changed) > 0 || !slices.Equal(t.before.storedBindings, t.after.storedBindings)
 	switch {
-	case len(changed) > 0 && t.run.isOutdated:
+	case hasChanged && t.run.isOutdated:
 		t.fail(googleSync, "a run that was overtaken changed something", "%v", changed)
-	case len(changed) > 0 && !t.run.settings.getBool("started"):
+	case hasChanged && !t.run.settings.getBool("started"):
 		t.fail(googleSync, "a run changed something without an approved first plan", "%v", changed)
 	}
 	t.recordRun()
@@ -87,9 +70,12 @@ func (t *transition) checkGoogleSync() {
 	if t.run.settings.getBool("started") && !t.run.isPartOfRun {
 		t.checkSuspensions()
 	}
-	if t.run.isFaultFree() && t.after.sync.getString("plan") == "" {
+	t.checkThresholds()
+	if t.run.isFaultFree() {
 		t.checkEqualsGoogle()
+		t.checkUnboundUsers()
 	}
+	t.recordPlan()
 }
 
 // checkGoogleSettings checks that the sync is the only directory source, and changes only at a caller's request.
@@ -100,7 +86,7 @@ func (t *transition) checkGoogleSettings() {
 	}
 	ws.wasConnected = ws.wasConnected || t.after.sync != nil
 	intended := map[string][]string{
-		do.UpdateGoogleSync.ID: {"everybody", "groups"}, do.ApproveGooglePlan.ID: {"started"},
+		do.UpdateGoogleSync.ID: {"everybody", "groups", "patterns"}, do.ApproveGooglePlan.ID: {"started"},
 	}[operation]
 	for _, c := range diffFacts(t.before.facts, t.after.facts) {
 		switch {
@@ -115,6 +101,12 @@ func (t *transition) checkGoogleSettings() {
 	if t.deletedWithoutCopy && t.after.sync.getBool("started") {
 		t.fail(revocations, "a sync from a backup runs without a new first plan", "%s", mustEncodeJSON(t.after.sync))
 	}
+	if t.after.sync == nil || t.deletedWithoutCopy {
+		ws.removalModel = newGoogleModel().removalModel
+	}
+	if operation == do.ApproveGooglePlan.ID && isDone {
+		ws.approved = ws.shown
+	}
 	if t.readmitted == "" || !isDone {
 		return
 	}
@@ -122,7 +114,6 @@ func (t *transition) checkGoogleSettings() {
 		t.fail(owners, "a user was readmitted without permission", "%s", t.actor.name)
 	}
 	maps.DeleteFunc(ws.removed, func(_ string, ids []string) bool { return slices.Contains(ids, t.readmitted) })
-	ws.seen[t.readmitted] = true
 	delete(ws.mayStayOut, t.readmitted)
 	delete(ws.mayStayOut, ws.truth.accounts[t.readmitted].email)
 	ws.overtakings++
@@ -145,17 +136,18 @@ func (t *transition) recordRemovals() {
 			delete(ws.removed, old.id()) // The region has no record of the user.
 		case t.action.operation == "time", t.deletedWithoutCopy:
 		case !isActiveAtSource(old) && t.action.operation == do.InviteUser.ID: // An owner has invited the person again. An earlier removal stands.
-		case len(ids) == 1:
+		case t.before.accountOf[old.id()] != "":
+			ws.removed[old.id()] = []string{t.before.accountOf[old.id()]}
+		case len(ids) == 1 && t.before.findBoundUser(ids[0]) == nil && t.separates != ids[0]:
 			ws.removed[old.id()] = ids
 		}
 	}
 	for _, user := range t.after.filterResources("user", isRemoved, fieldIs("invitation", nil)) {
-		if !ws.managed[user.getString("external_id")] { // A leaver can get a new address while inactive.
+		if t.after.accountOf[user.id()] == "" { // A leaver can get a new address while inactive.
 			ws.mayStayOut[user.getString("user_name")], ws.mayStayOut[primaryEmail(user)] = true, true
 		}
 	}
 	if t.deletedWithoutCopy { // The region knows only what the backup says.
-		clear(ws.managed)
 		clear(ws.selected)
 		for id := range ws.truth.accounts {
 			ws.mayStayOut[id] = true
@@ -212,12 +204,10 @@ func (t *transition) recordRun() {
 		exists := func(d googleDirectory) bool {
 			return d.accounts[id].person != nil && d.accounts[id].status != accountDeleted
 		}
-		if t.after.findProvisionedUser(id) == nil &&
+		if t.after.findBoundUser(id) == nil &&
 			t.wasTrueInRun(func(d googleDirectory) bool { return exists(d) && ws.mayStayOut[d.accounts[id].email] }) {
 			ws.mayStayOut[id] = true // An account that is kept out by address stays out after a rename.
 		}
-		ws.seen[id] = ws.seen[id] || t.run.settings.getBool("started") && (t.wasTrueInRun(exists) ||
-			len(t.before.filterResources("link", fieldIs("subject", id), fieldIs("issuer", directory.GoogleIssuer))) > 0)
 	}
 	if t.after.sync["failure"] != "none" && !t.run.isPartOfRun {
 		t.succeeded["Google run that reports "+t.after.sync.getString("failure")]++
@@ -236,7 +226,7 @@ func (t *transition) wasTrueInRun(holds func(googleDirectory) bool) bool {
 func (t *transition) checkUsersOfRun(changed []factChange) {
 	ws := t.workspace
 	for _, old := range t.before.resources["user"] {
-		user, ids := t.after.findResource("user", old.id()), t.googleIDsOf(t.before, old)
+		user := t.after.findResource("user", old.id())
 		isChanged := slices.ContainsFunc(changed, func(c factChange) bool {
 			return c.kind == "user" && c.id == old.id() && !isDerivedChange(c)
 		})
@@ -245,16 +235,20 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 			t.checkKeptAccess(old, user)
 		case user == nil && old["invitation"] != nil && t.endsInvitationTo(old.getString("user_name")):
 		case user == nil:
-			// If the account in the externalId was gone before any run, the user is the linked account's.
-			seen := slices.DeleteFunc(ids, func(id string) bool {
-				account := ws.truth.accounts[id]
-				return !ws.seen[id] && (account.person == nil || account.status == accountDeleted)
-			})
-			t.checkRemovalByRun(old, append(seen, "")[0], true)
+			id := t.after.findUser(old.id()).getString("external_id")
+			if !slices.Contains(t.googleIDsOf(t.before, old), id) {
+				t.fail(googleSync, "a run deleted a user whom it does not manage", "%s", mustEncodeJSON(old))
+			}
+			t.checkRemovalByRun(old, id, true)
 		default:
 			id := user.getString("external_id")
-			t.checkAccountOfUser(old, user, ids)
-			if ws.managed[id] = true; isActiveAtSource(old) && !isActiveAtSource(user) {
+			if id == "" || t.after.accountOf[user.id()] != id {
+				t.fail(googleSync, "a run changed a user whom it does not manage", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
+			}
+			if old["source"] != "scim" {
+				t.succeeded["takeover by a Google run"]++
+			}
+			if isActiveAtSource(old) && !isActiveAtSource(user) {
 				t.checkRemovalByRun(old, id, false)
 			} else if !isActiveAtSource(old) && isActiveAtSource(user) {
 				t.checkAdmissionByRun(user, true)
@@ -269,15 +263,35 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 		}
 		id := user.getString("external_id")
 		t.checkAdmissionByRun(user, false)
-		others := t.findUsersOf(t.before, id)
-		if slices.ContainsFunc(others, func(other object) bool { return len(t.googleIDsOf(t.before, other)) == 1 }) {
+		others := slices.DeleteFunc(t.findUsersOf(t.before, id), func(other object) bool {
+			isAnothers := t.after.accountOf[other.id()] != "" && t.before.accountOf[other.id()] != id
+			return isAnothers || t.wasDeclinedAtGoogle(id)
+		})
+		if len(others) > 0 || t.after.accountOf[user.id()] != id {
 			t.fail(googleSync, "a run created a second user for an account", "%s beside %s", id, mustEncodeJSON(others))
+		}
+		if hold := t.before.findHoldOf(id); isGoogleQuestion(hold) {
+			t.checkQuestionHasEnded(hold)
+		}
+		if t.isRefusedAccount(newGoogleAssertion(id)) {
+			t.fail(revocations, "a run created a user for a refused account", "%s", id)
 		}
 		t.addHolder(user.id(), ws.truth.accounts[id].person)
 		if len(t.holders[user.id()]) > 1 && t.before.findUser(user.id())["external_id"] != id {
 			t.fail(rightPerson, "a run gave a deleted user to another person", "%s", mustEncodeJSON(user))
 		}
-		ws.managed[id] = true
+	}
+}
+
+// checkQuestionHasEnded checks that a run gives an account its own user only once no candidate of its question could be meant.
+func (t *transition) checkQuestionHasEnded(hold object) {
+	id := hold.getObject("account").getString("subject")
+	for _, candidate := range candidateIDs(hold) {
+		user := t.after.findResource("user", candidate)
+		hasAddress := func(d googleDirectory) bool { return namesOf(user).isPrimary(d.accounts[id].email) }
+		if t.after.accountOf[candidate] == "" && hasAddress(t.run.read) && hasAddress(t.workspace.truth) {
+			t.fail(rightPerson, "a run created a user in spite of an open question", "%s", mustEncodeJSON(hold))
+		}
 	}
 }
 
@@ -291,44 +305,11 @@ func (t *transition) endsInvitationTo(address string) bool {
 	})
 }
 
-// checkAccountOfUser checks that a run changes a user only for the account that was already theirs.
-func (t *transition) checkAccountOfUser(old, user object, ids []string) {
-	ws, id := t.workspace, user.getString("external_id")
-	account, isManaged := ws.truth.accounts[id], old["source"] == "scim" && ws.managed[old.getString("external_id")]
-	// A sign-in can link another account while the sync is off. It counts if the former one is gone, or if the user has its address.
-	isRelinked := slices.Contains(ids, id) &&
-		(ws.truth.accounts[old.getString("external_id")].status == accountDeleted || primaryEmail(old) == account.email)
-	switch {
-	case isManaged && old["external_id"] != id && !isRelinked:
-		t.fail(rightPerson, "a run gave a managed user another Google ID", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
-	case slices.Contains(ids, id) && ws.seen[id]:
-		if old["source"] != "scim" {
-			t.succeeded["takeover by a Google run"]++
-		}
-	case t.importedUsers[old.id()] && account.person != nil && namesOf(old).isPrimary(primaryEmail(user)) &&
-		!slices.ContainsFunc(ids, func(other string) bool { return ws.managed[other] }):
-		// As with SCIM, an imported user is matched to the first provisioned account that has the same address.
-		if !t.belongsTo(account.person)(old) {
-			t.excuse(reusedName)
-		}
-		t.checkAdmissionByRun(user, false)
-		t.addHolder(user.id(), account.person)
-	default:
-		t.fail(googleSync, "a run changed a user whom it does not manage", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
-	}
-	if !t.belongsTo(account.person)(user) {
-		t.fail(rightPerson, "a user has another person's Google ID", "%s", mustEncodeJSON(user))
-	}
-}
-
 // checkRemovalByRun checks that Google or the selection calls for a deactivation or deletion.
 func (t *transition) checkRemovalByRun(old object, id string, isDeleted bool) {
-	if !t.workspace.seen[id] {
-		t.fail(googleSync, "a run removed a user whom it does not manage", "%s", mustEncodeJSON(old))
-	}
 	if !t.wasTrueInRun(func(d googleDirectory) bool {
 		status := d.accounts[id].status
-		return status == accountDeleted || !isDeleted && (status != accountActive || !t.withoutHiddenGroups(d, id).isSelected(t.run.settings, id))
+		return status == accountDeleted || !isDeleted && (status != accountActive || !t.isKnownAsSelected(d, id))
 	}) {
 		t.fail(googleSync, "a run removed a user whom Google and the selection still have", "%s", mustEncodeJSON(old))
 	}
@@ -376,7 +357,9 @@ func (o *observation) groupsOf(user string) []string {
 
 // checkGroupsOfRun checks that a run changes only its own groups, and only toward the truth.
 func (t *transition) checkGroupsOfRun(changed []factChange) {
-	selection := t.run.settings.getStrings("groups")
+	isSelected := func(id string) func(googleDirectory) bool {
+		return func(d googleDirectory) bool { return d.isGroupSelected(t.run.settings, id) }
+	}
 	for _, c := range changed {
 		isGoogles := func(o *observation) bool {
 			return slices.Contains(t.googleGroupIDs(), o.findResource("group", c.id).getString("external_id"))
@@ -388,7 +371,7 @@ func (t *transition) checkGroupsOfRun(changed []factChange) {
 	for _, old := range t.before.filterResources("group", fieldIs("connection", nil)) {
 		id := old.getString("external_id")
 		if t.after.findResource("group", old.id()) == nil {
-			if slices.Contains(selection, id) && !t.wasTrueInRun(func(d googleDirectory) bool { return d.groups[id].name == "" }) {
+			if isSelected(id)(t.run.read) && isSelected(id)(t.workspace.truth) {
 				t.fail(googleSync, "a run deleted a group that Google and the selection still have", "%s", mustEncodeJSON(old))
 			}
 			continue
@@ -400,7 +383,7 @@ func (t *transition) checkGroupsOfRun(changed []factChange) {
 			}
 			account := user.getString("external_id")
 			// A deselected group still loses members while its deletion waits.
-			if !slices.Contains(t.googleGroupIDs(), id) || !t.workspace.seen[account] ||
+			if !slices.Contains(t.googleGroupIDs(), id) || t.after.accountOf[member] != account ||
 				!t.wasTrueInRun(func(d googleDirectory) bool { return !t.withoutHiddenGroups(d, account).hasMember(id, account) }) {
 				t.fail(googleSync, "a run ended a membership that Google has, or that it does not manage", "%s in %s", member, old.id())
 			}
@@ -411,7 +394,7 @@ func (t *transition) checkGroupsOfRun(changed []factChange) {
 		id := group.getString("external_id")
 		for _, member := range t.after.members[group.id()] {
 			account := t.after.findResource("user", member).getString("external_id")
-			if !slices.Contains(t.before.members[group.id()], member) && !(slices.Contains(selection, id) &&
+			if !slices.Contains(t.before.members[group.id()], member) && !(t.wasTrueInRun(isSelected(id)) &&
 				t.wasTrueInRun(func(d googleDirectory) bool { return d.hasMember(id, account) })) {
 				t.fail(googleSync, "a run added a membership that Google does not have", "%s in %s", member, group.id())
 			}
@@ -425,11 +408,10 @@ func (t *transition) checkSuspensions() {
 		if !account.isBlocked() || !t.run.arrived(t.organization, id) {
 			continue
 		}
-		user := t.before.findProvisionedUser(id)
-		if users := t.findUsersOf(t.before, id); len(users) == 1 && len(t.googleIDsOf(t.before, users[0])) == 1 {
+		user := t.before.findBoundUser(id)
+		hasAnswer := t.wasDeclinedAtGoogle(id) || t.isRefusedAccount(newGoogleAssertion(id))
+		if users := t.findUsersOf(t.before, id); len(users) == 1 && len(t.googleIDsOf(t.before, users[0])) == 1 && !hasAnswer {
 			user = users[0]
-		} else if !t.workspace.managed[id] {
-			continue
 		}
 		if isActiveAtSource(t.after.findUser(user.id())) {
 			t.fail(leavers, "a user who is suspended at Google is active after a run", "%s", mustEncodeJSON(user))
@@ -461,17 +443,18 @@ func (t *transition) checkEqualsGoogle() {
 	}
 	for _, id := range slices.Sorted(maps.Keys(truth.accounts)) {
 		account, isSelected := truth.accounts[id], truth.isSelected(t.run.settings, id)
-		user := t.after.findProvisionedUser(id)
+		user := t.after.findBoundUser(id)
 		isWanted := account.status == accountActive && isSelected
 		isEqual := isActiveAtSource(user) && user["user_name"] == account.email && primaryEmail(user) == account.email &&
-			user["display_name"] == account.name
+			user["display_name"] == account.name && user["source"] == "scim" && user["external_id"] == id
 		switch {
-		case isWanted && isEqual && len(t.googleIDsOf(t.after, user)) == 1 && len(t.findUsersOf(t.after, id)) == 1:
-			ws.managed[id], ws.selected[id] = true, true
+		case isWanted && isEqual:
+			ws.selected[id] = true
 		case isWanted && !isEqual && !t.isReported(id, account):
 			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s %s", id, account.email,
 				mustEncodeJSON(user), mustEncodeJSON(t.after.sync))
-		case !isWanted && isActiveAtSource(user) && ws.managed[id] && (account.status != accountActive || ws.selected[id]):
+		case isWanted, !isActiveAtSource(user), t.after.isListedAs("loses_access", user.id()):
+		case account.status != accountActive || ws.selected[id]:
 			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
 		}
 	}
@@ -487,25 +470,33 @@ func (t *transition) isReported(id string, account googleAccount) bool {
 		t.succeeded["user whom a Google run keeps out"]++
 		return true
 	}
-	return slices.ContainsFunc(t.after.resources["user"], func(user object) bool {
-		isInTheWay := user["user_name"] == account.email || primaryEmail(user) == account.email ||
-			slices.Contains(t.googleIDsOf(t.after, user), id)
-		return isInTheWay && t.after.isListedAs("conflict", user.id())
-	}) || t.after.findFinding("rejected") != nil
+	sent := newGoogleAssertion(id)
+	sent.address = account.email
+	isAsked := t.after.findHoldOf(id) != nil || t.wasDeclined(sent)
+	return slices.ContainsFunc(t.after.filterUsers(t.isPointedToBy(sent)), func(user object) bool {
+		needsNoQuestion := t.after.accountOf[user.id()] != "" || t.after.findBoundUser(id) != nil
+		return t.after.isListedAs("conflict", user.id()) && (isAsked || needsNoQuestion)
+	}) || t.after.findFinding("rejected") != nil || t.isRefusedAccount(sent)
 }
 
 func (t *transition) checkGroupEqualsGoogle(id string) {
 	truth, groups := t.run.read, t.after.filterResources("group", fieldIs("external_id", id))
-	want, exists := truth.groups[id]
-	switch isWanted := exists && slices.Contains(t.run.settings.getStrings("groups"), id); {
+	want, isWaiting := truth.groups[id], t.after.sync.getString("plan") != ""
+	switch isWanted := truth.isGroupSelected(t.run.settings, id); {
+	case !isWanted && isWaiting:
+		return
 	case isWanted && t.after.isListedAs("group_conflict", id) && len(groups) == 0, !isWanted && len(groups) == 0:
 		return
 	case !isWanted || len(groups) != 1 || groups[0]["display_name"] != want.name && !t.after.isListedAs("group_conflict", id):
 		t.fail(googleSync, "a group differs from Google without a finding", "%s: %s", id, mustEncodeJSON(groups))
 	}
-	for account := range t.workspace.managed {
-		user := t.after.findProvisionedUser(account)
-		if isActiveAtSource(user) && slices.Contains(t.after.members[groups[0].id()], user.id()) != truth.hasMember(id, account) {
+	if !slices.Contains(t.run.settings.getStrings("groups"), id) {
+		t.succeeded["group that a pattern selects"]++
+	}
+	for _, user := range t.after.filterResources("user", isActiveAtSource, fieldIs("source", "scim")) {
+		account, isMember := t.after.accountOf[user.id()], slices.Contains(t.after.members[groups[0].id()], user.id())
+		mayWait := t.after.isListedAs("loses_access", user.id())
+		if account != "" && !mayWait && isMember != truth.hasMember(id, account) {
 			t.fail(googleSync, "a group's members differ from Google's", "%s in %s", user.id(), id)
 		}
 	}

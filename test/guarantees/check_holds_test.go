@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -40,7 +41,10 @@ type heldSignIn struct {
 
 func (w *world) listHolds(o *organization) []object {
 	holds := w.runAsOperator(o.region, do.ListHolds.Spec, nil, o.id).decodeJSON().getObjects("held_sign_ins")
-	slices.SortStableFunc(holds, func(a, b object) int { return a.getTime("first_at").Compare(b.getTime("first_at")) })
+	slices.SortStableFunc(holds, func(a, b object) int { // A run asks all of its questions at once.
+		subjects := strings.Compare(a.getObject("account").getString("subject"), b.getObject("account").getString("subject"))
+		return cmp.Or(a.getTime("first_at").Compare(b.getTime("first_at")), subjects)
+	})
 	return holds
 }
 

@@ -132,6 +132,7 @@ func (t *transition) checkHeldSignIn() {
 	hasOtherAccount := t.importedUsers[user.id()] || slices.ContainsFunc(t.accounts[user.id()], func(a *knownAccount) bool {
 		return a.connection != sent.connection || a.provider != sent.provider || a.subject() != sent.subject() || a.idSource != sent.idSource
 	})
+	hasOtherAccount = hasOtherAccount || t.before.isBoundToOtherAccount(sent)(user)
 	if isActive(user) && sent.address != "" && sent.address == primaryEmail(user) && !hasOtherAccount {
 		t.fail(noLockOut, "an ordinary sign-in was held", "%s", t.describeSignIn())
 	}
@@ -168,9 +169,9 @@ func (t *transition) isRefusalTrue() bool {
 	case "inactive":
 		return hasLeaver || t.isKeptOutByGoogleSync()
 	case "not_provisioned":
-		return (!isJustInTime && (!hasOwnUser || hasLeaver)) || t.wasDeclined(sent) || has(t.isManagedForOtherAccount(sent))
+		return (!isJustInTime && (!hasOwnUser || hasLeaver)) || t.wasDeclined(sent) || has(t.before.isBoundToOtherAccount(sent))
 	case "link_conflict":
-		return sent.issuer == directory.GoogleIssuer && t.workspace.wasConnected && has(t.hasOtherGoogleAccount(sent))
+		return sent.issuer == directory.GoogleIssuer && t.wasDeclined(sent)
 	case "newcomer_no_email", "newcomer_email":
 		return sent.address == "" && !hasOwnUser
 	}
@@ -183,24 +184,6 @@ func (m *identityModel) mayBeLinkedTo(user object, sent *assertion) bool {
 		slices.ContainsFunc(m.accounts[user.id()], func(a *knownAccount) bool {
 			return a.issuer == sent.issuer && slices.Contains(sent.values(), a.subject())
 		})
-}
-
-// isManagedForOtherAccount returns a condition that holds for the users whom runs of the Google sync may manage for another account
-// than the one at Google that signs in; see docs/reference/google-sync.md.
-func (o *organization) isManagedForOtherAccount(sent *assertion) func(object) bool {
-	return func(user object) bool {
-		id := user.getString("external_id")
-		return sent.issuer == directory.GoogleIssuer && id != sent.subject() && o.workspace.seen[id]
-	}
-}
-
-// hasOtherGoogleAccount is like isManagedForOtherAccount, but also holds if the other account is in a link.
-func (o *organization) hasOtherGoogleAccount(sent *assertion) func(object) bool {
-	return func(user object) bool {
-		return o.isManagedForOtherAccount(sent)(user) || slices.ContainsFunc(o.accounts[user.id()], func(a *knownAccount) bool {
-			return a.issuer == sent.issuer && a.subject() != sent.subject()
-		})
-	}
 }
 
 // isKeptOutByGoogleSync reports whether the Google sync may keep the account out.

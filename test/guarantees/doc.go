@@ -3,7 +3,7 @@
 // Each run has two regions in one process, with real services, real ledgers and a fake clock. The test sends HTTP
 // requests as identity providers, operators, users, and holders of setup links and API keys. After every request, it
 // reads the organization through the API and compares it with its own model. The model is independent of the code
-// under test.
+// under test. Only the bindings of Google accounts are read from the ledger, because no operation lists them.
 //
 // A person in the model has an identity apart from all names. People are renamed, get aliases, leave and return, and others
 // get their addresses. SCIM and owners learn of this late, or never. After each sign-in, the model checks that the user is
@@ -13,14 +13,16 @@
 // Every held sign-in must be listed. An owner who knows everybody answers it at once, later or never, and the answer must decide
 // the account's next sign-in. Owners also link and move accounts, and block users.
 //
-//	people_test.go      people, and the names that pass between them
-//	provider_test.go    what identity providers send about a person
-//	identity_test.go    whom each user stands for, and what the product has received about them
-//	causes_test.go      the five causes
-//	google_test.go      what is true at Google
-//	googlerun_test.go   runs of the sync with Google, their faults and their interruptions
-//	check_*_test.go     the guarantees
-//	steps_*_test.go     the steps
+//	people_test.go        people, and the names that pass between them
+//	provider_test.go      what identity providers send about a person
+//	identity_test.go      whom each user stands for, and what the product has received about them
+//	causes_test.go        the five causes
+//	google_test.go        what is true at Google
+//	googlerun_test.go     runs of the sync with Google, their faults and their interruptions
+//	googlelookup_test.go  the lookup of a Google account during its sign-in
+//	check_*_test.go       the guarantees
+//	steps_*_test.go       the steps
+//	*_cases_test.go       fixed histories
 //
 // Connections use OpenID Connect or SAML, and may read groups from sign-ins. The model remembers which groups each sign-in
 // named and when, so it notices a membership that ends too early as well as one that lasts too long. An organization has
@@ -29,7 +31,9 @@
 //
 // With every fifth seed, the organizations use Google Workspace. The people then have accounts at a stand-in for Google, and a run of
 // the sync takes the place of SCIM requests. Pages fail, lists are incomplete, and runs stop halfway while another run or an owner
-// overtakes them. The model judges each run by Google's true directory, and not by the responses.
+// overtakes them. The model judges each run by Google's true directory, and not by the responses. A binding may begin only by an ID,
+// an approved match, an import, a sign-in or an owner's answer. The model also counts the users who have lost access without an
+// approval in the last 24 hours, and lets only the removals wait that a report lists.
 //
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
 // stays valid when steps are removed, which lets the test shorten a failing sequence.

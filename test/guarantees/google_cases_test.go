@@ -108,8 +108,8 @@ func TestGoogleRun_leavesARestoredDuplicateInactive(t *testing.T) {
 	})
 }
 
-// SCIM deactivates Gil, and then gives the user a new address. The user is a leaver at that address too.
-func TestGoogleRun_keepsOutALeaverWhoWasRenamedWhileInactive(t *testing.T) {
+// SCIM deactivates Gil, and then gives the user a new address. His account must get no user unless an owner says so.
+func TestGoogleRun_asksAboutALeaverWhoWasRenamedWhileInactive(t *testing.T) {
 	t.Parallel()
 	runScript(t, googleSeed, func(sc *stepContext) {
 		gil := sc.newPerson(mailbox{sc.handles[6], sc.people[4].mailbox.domain})
@@ -122,8 +122,8 @@ func TestGoogleRun_keepsOutALeaverWhoWasRenamedWhileInactive(t *testing.T) {
 		gil.mailbox.handle, sc.next.about = sc.handles[7], gil
 		sc.callSCIM(http.MethodPatch, "Users", user, newPatch(replaceOp("userName", gil.email())))
 		sc.provisionEverybodyFromGoogle()
-		if sc.now.findFinding("kept_out") == nil {
-			t.Errorf("Gil is not kept out; findings: %v", sc.now.sync["findings"])
+		if sc.pickUserOf(gil, isActive) != nil || sc.now.findHoldOf(gil.accountID()) == nil {
+			t.Errorf("Gil has access, or nobody is asked; findings: %v", sc.now.sync["findings"])
 		}
 	})
 }
@@ -202,8 +202,8 @@ func TestGoogleRun_takesOverAUserWhoseLinkedAccountWasRecreated(t *testing.T) {
 	}
 }
 
-// Bob signs in with a recreated account while the sync is off. The next run must follow his link, although it managed his former ID.
-func TestGoogleRun_followsTheAccountThatAManagedUserWasLinkedToMeanwhile(t *testing.T) {
+// Bob signs in with a recreated account while the sync is off. His user then has two IDs, so an owner must choose.
+func TestGoogleRun_asksAboutAUserWhoWasLinkedToAnotherAccountMeanwhile(t *testing.T) {
 	t.Parallel()
 	runScript(t, googleSeed, func(sc *stepContext) {
 		bob := sc.people[1]
@@ -214,6 +214,12 @@ func TestGoogleRun_followsTheAccountThatAManagedUserWasLinkedToMeanwhile(t *test
 		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteLinks.Spec, nil, user))
 		sc.newSubstep().signIn(bob)
 		sc.provisionEverybodyFromGoogle()
+		hold := sc.now.findHoldOf(bob.accountID())
+		if hold == nil || sc.now.findBoundUser(bob.accountID()) != nil {
+			t.Fatalf("the run did not leave Bob's new account to an owner; findings: %v", sc.now.sync["findings"])
+		}
+		sc.newSubstep().answerTruthfully(hold.id())
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 		if got := sc.now.findProvisionedUser(bob.accountID()); !isActive(got) || got.id() != user {
 			t.Errorf("Bob's new account has the user %v, want %s", got, user)
 		}

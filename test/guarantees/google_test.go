@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -102,8 +103,19 @@ func (d googleDirectory) hasMember(group, account string) bool {
 
 // isSelected reports whether the selection of a sync includes an account.
 func (d googleDirectory) isSelected(sync object, account string) bool {
-	return sync.getBool("everybody") ||
-		slices.ContainsFunc(sync.getStrings("groups"), func(group string) bool { return d.hasMember(group, account) })
+	return sync.getBool("everybody") || slices.ContainsFunc(slices.Collect(maps.Keys(d.groups)), func(group string) bool {
+		return d.isGroupSelected(sync, group) && d.hasMember(group, account)
+	})
+}
+
+// isGroupSelected reports whether a group exists, and the selection has its ID or a pattern for it. A group's address is its ID in
+// the first domain.
+func (d googleDirectory) isGroupSelected(sync object, id string) bool {
+	g, exists := d.groups[id]
+	return exists && (slices.Contains(sync.getStrings("groups"), id) || slices.ContainsFunc(sync.getStrings("patterns"), func(pattern string) bool {
+		matches := func(name string) bool { return must(path.Match(strings.ToLower(pattern), strings.ToLower(name))) }
+		return matches(g.name) || matches(id)
+	}))
 }
 
 // workspace is an organization's Google Workspace, and the history of its sync.
@@ -233,16 +245,18 @@ func (p *providers) allowRedirectAtGoogle(to *url.URL) {
 	p.setClientSecret(c.ID, c.Secret)
 }
 
-// observeGoogleSync adds the settings of the sync, and the members of the provisioned groups.
+// observeGoogleSync adds the settings, questions and bindings of the sync, and the members of the provisioned groups.
 func (w *world) observeGoogleSync(o *organization, seen *observation) {
 	received := w.send(o.region, operator, http.MethodGet, operationPath(do.GetGoogleSync.Spec, o.id), nil)
 	if received.status != http.StatusNotFound {
 		seen.sync = w.requireSuccess(received).decodeJSON()
 		settings := object{"id": "google sync"}
-		for _, field := range []string{"customer", "everybody", "groups", "started"} {
+		for _, field := range []string{"customer", "everybody", "groups", "patterns", "started"} {
 			settings[field] = seen.sync[field]
 		}
 		seen.resources["google sync"] = []object{settings}
+		seen.holds = w.listHolds(o)
+		w.observeBindings(o, seen)
 	}
 	seen.members = map[string][]string{}
 	for _, group := range seen.filterResources("group", fieldIs("connection", nil), fieldIsNot("members", 0.0)) {

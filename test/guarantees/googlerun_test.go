@@ -231,6 +231,17 @@ func (run *googleRun) isFaultFree() bool {
 	return run.hasRead.Load() && run.fault.isHarmless() && !run.isPartOfRun && run.settings.getBool("started")
 }
 
+// isKnownAsSelected reports whether a run can learn that the selection includes an account. A pattern finds a group that has not
+// been provisioned only if Google lists it.
+func (t *transition) isKnownAsSelected(d googleDirectory, account string) bool {
+	d = t.withoutHiddenGroups(d, account)
+	return t.run.settings.getBool("everybody") || slices.ContainsFunc(t.googleGroupIDs(), func(id string) bool {
+		isListed := !slices.Contains(t.run.fault.omitting, "groups.list") || !slices.Contains(t.run.fault.omitted, id)
+		isNamed := slices.Contains(t.run.settings.getStrings("groups"), id) || len(t.before.filterResources("group", fieldIs("external_id", id))) > 0
+		return (isListed || isNamed) && d.isGroupSelected(t.run.settings, id) && d.hasMember(id, account)
+	})
+}
+
 // withoutHiddenGroups returns what a run can learn about an account's groups. Google does not answer by ID for a nested member in
 // another domain, so nothing reveals that the lists lack both the account and its nested group.
 func (t *transition) withoutHiddenGroups(d googleDirectory, account string) googleDirectory {

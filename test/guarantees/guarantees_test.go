@@ -285,7 +285,8 @@ var otherOperations = []string{
 	"Google run that reports unavailable", "Google run that reports empty", "Google run that reports partial",
 	"Google run that holds removals", "suspension despite a failed page", "takeover by a Google run", "deletion by a Google run",
 	"reactivation by a Google run", "membership ended by a Google run", "user whom a Google run keeps out",
-	"test copy with a Google sync",
+	"test copy with a Google sync", "plain match", "question of a Google run", "bulk answer: google_account",
+	"suspended account with an unbound user", "group that a pattern selects",
 }
 
 func isExcludedOperation(operation string) bool {

@@ -24,6 +24,10 @@ type observation struct {
 	// These fields are set only for an organization that uses Google.
 	sync    object              // the sync and its last report; nil if the organization is not connected
 	members map[string][]string // the user IDs in each provisioned group
+	// These fields are set only while it is connected.
+	holds          []object
+	storedBindings []binding
+	accountOf      map[string]string // by user ID; includes the bindings that the ledger derives from an externalId
 }
 
 type fact struct{ kind, id, field string }

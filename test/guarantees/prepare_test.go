@@ -13,11 +13,15 @@ import (
 type preparingLedger struct {
 	*fsmtest.Ledger
 	prepares  bool
-	meanwhile func() // runs once, between the preparation of new group mappings and their application
+	meanwhile func()                // runs once, between the preparation of new group mappings and their application
+	watch     func(command.Command) // runs before each proposal, if set
 }
 
 func (l *preparingLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	reachCheckpoint(ctx, true)
+	if l.watch != nil {
+		l.watch(c)
+	}
 	if err := ctx.Err(); err != nil {
 		return command.Result{}, err
 	}

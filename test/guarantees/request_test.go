@@ -94,6 +94,7 @@ type ownersWord struct {
 	confirms         []string                 // IDs of unconfirmed users
 	blocks, unblocks string                   // user IDs
 	refuses          *assertion
+	separates        string // Google's ID of an account that is none of its candidates'
 	allows           string // the ID of a refused account
 }
 

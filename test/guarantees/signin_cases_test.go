@@ -136,7 +136,7 @@ const googleSeed = 3
 
 func (sc *stepContext) provisionEverybodyFromGoogle() {
 	sc.startGoogleSync()
-	sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": true})
+	sc.mustRun(do.UpdateGoogleSync.Spec, object{"everybody": true, "patterns": []string{}})
 	sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 }
 

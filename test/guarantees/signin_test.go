@@ -65,11 +65,13 @@ func (sc *stepContext) signInWithBrowser(browser *oidctest.Browser, p *person, m
 			return response{status: http.StatusNotFound}
 		}
 		var page response
-		if attempt.sent, page = sc.authenticate(browser, location, connection, p); holdReference.Match(page.body) {
+		line := len(sc.trace) - 1
+		sc.checkLookupDuring(p, func() { attempt.sent, page = sc.authenticate(browser, location, connection, p) })
+		if holdReference.Match(page.body) {
 			attempt.reference = string(holdReference.FindSubmatch(page.body)[1])
 		}
 		attempt.clientRejected = !usesSAML(connection) && !sc.receivedSecret(sc.clients[connection.getString("client_id")].Secret)
-		sc.trace[len(sc.trace)-1] += fmt.Sprintf(" at %s with %v", sc.names[connection.id()], attempt.sent)
+		sc.trace[line] += fmt.Sprintf(" at %s with %v", sc.names[connection.id()], attempt.sent)
 		return sc.readOutcome(browser, attempt)
 	})
 	if attempt.user != "" {

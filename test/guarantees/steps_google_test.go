@@ -81,7 +81,11 @@ func (sc *stepContext) startGoogleSync() {
 
 func (sc *stepContext) selectAtGoogle() {
 	groups := slices.DeleteFunc(slices.Sorted(maps.Keys(sc.workspace.truth.groups)), func(string) bool { return sc.randomBool(35) })
-	sc.runOperation(do.UpdateGoogleSync.Spec, object{"everybody": sc.randomBool(35), "groups": append([]string{}, groups...)})
+	selection := object{"everybody": sc.randomBool(35), "groups": append([]string{}, groups...)}
+	if sc.level >= command.Level25 { // A new name can take a group into or out of the selection.
+		selection["patterns"] = pick(sc, []string{}, []string{}, []string{"s*"}, []string{"*N*ING", "group-*-3"})
+	}
+	sc.runOperation(do.UpdateGoogleSync.Spec, selection)
 }
 
 func (sc *stepContext) approveGooglePlan() {
@@ -221,7 +225,7 @@ func (sc *stepContext) overtakeRun() {
 		pick(sc,
 			s.syncWithGoogle, s.syncWithGoogle, s.syncWithGoogle, s.syncWithFault,
 			func() { s.removeAsOwner(s.pickUserOf(s.pickPerson())) }, func() { s.removeAsOwner(s.pickUserOf(s.pickPerson())) },
-			s.selectAtGoogle, s.readmit, s.disconnectGoogle, s.moveOrganization, s.deleteAndRestore, func() {},
+			s.selectAtGoogle, s.readmit, s.answerGoogleQuestions, s.disconnectGoogle, s.moveOrganization, s.deleteAndRestore, func() {},
 		)()
 	}
 	sc.runGoogleSync(sc.pickHarmlessFault(), stop)
@@ -296,6 +300,7 @@ func (sc *stepContext) deleteAndRestore() {
 func (sc *stepContext) lowerGuard() {
 	settings := sc.randomMappings()
 	settings["guard"] = object{"people": 1}
+	settings[settings.getString("mode")].(object)["default_role"] = "member" // A higher one needs another confirmation.
 	sc.newSubstep().withActor(operator).previewAndPutMappings(settings)
 }
 
@@ -311,11 +316,11 @@ func withGoogleSync(run func(*stepContext)) func(*stepContext) {
 
 // googleSteps lists the steps for organizations that use Google Workspace.
 var googleSteps = []stepKind{
-	{20, withGoogleSync(func(sc *stepContext) {
+	{14, withGoogleSync(func(sc *stepContext) {
 		sc.changeAtGoogle()
 		sc.syncWithGoogle()
 	})},
-	{35, withGoogleSync(func(sc *stepContext) {
+	{28, withGoogleSync(func(sc *stepContext) {
 		sc.changeAtGoogle()
 		sc.syncWithFault()
 	})},
@@ -341,6 +346,10 @@ var googleSteps = []stepKind{
 		sc.newSubstep().selectAtGoogle()
 		sc.syncWithGoogle()
 	})},
+	{8, fromLevel25(withGoogleSync((*stepContext).raiseAndAnswerQuestions))},
+	{3, fromLevel25(withGoogleSync((*stepContext).leaveWhileRemovalsWait))},
+	{4, (*stepContext).startAgain},
+	{6, withGoogleSync((*stepContext).hireAndSignIn)},
 	{3, func(sc *stepContext) {
 		sc.disconnectGoogle()
 		sc.changeAtGoogle()

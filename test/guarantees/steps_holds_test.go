@@ -83,6 +83,10 @@ func (sc *stepContext) answerTruthfully(id string) {
 	if h == nil {
 		return
 	}
+	if isGoogleQuestion(hold) {
+		sc.answerGoogleQuestion(hold, h)
+		return
+	}
 	users := sc.now.filterUsers(sc.belongsTo(h.person))
 	if hold["cause"] == "duplicate" {
 		users = slices.DeleteFunc(users, fieldIsNot("id", candidateIDs(hold)[0]))
@@ -169,8 +173,7 @@ func (sc *stepContext) readAccountReference(user string) string {
 func (o *organization) mayNotLink(user object, sent *assertion) bool {
 	hasID := func(other object) bool { return sent.externalID() != "" && other["external_id"] == sent.externalID() }
 	others := o.now.filterResources("user", fieldIs("source", "scim"), fieldIsNot("id", user.id()), hasID, isActiveAtSource)
-	return len(others) > 0 || o.now.belongsToOtherConnection(user, sent.connection) || o.mayBeRefusedAccount(sent) ||
-		o.isManagedForOtherAccount(sent)(user)
+	return len(others) > 0 || o.now.belongsToOtherConnection(user, sent.connection) || o.mayBeRefusedAccount(sent)
 }
 
 // expectSignInAs signs a person in after an answer. If their account sends what the owner has seen, it must get the owner's choice.
@@ -243,13 +246,15 @@ func (sc *stepContext) answerAboutUser(hold object) {
 	}
 }
 
-// answerInBulk answers all holds with the cause of a random one, if that is true for each of them.
 func (sc *stepContext) answerInBulk() {
-	sc.actor = sc.chooseActor(do.ResolveHolds.Spec)
-	cause := pick(sc, sc.listHolds(sc.organization)...).getString("cause")
-	if cause == "" {
-		return
+	if cause := pick(sc, sc.listHolds(sc.organization)...).getString("cause"); cause != "" {
+		sc.answerCauseInBulk(cause)
 	}
+}
+
+// answerCauseInBulk answers all holds with one cause, if that is true for each of them.
+func (sc *stepContext) answerCauseInBulk(cause string) {
+	sc.actor = sc.chooseActor(do.ResolveHolds.Spec)
 	predicted := sc.runPreview(do.ResolveHolds.Spec, object{"cause": cause, "dry_run": true}).decodeJSON()
 	intent := ownersWord{linked: map[string]*knownAccount{}}
 	for _, hold := range predicted.getObjects("answered") {
@@ -266,7 +271,9 @@ func (sc *stepContext) answerInBulk() {
 		if h == nil || !h.person.employed || !slices.Contains(sc.holders[id], h.person) {
 			return
 		}
-		intent.linked[id] = &knownAccount{assertion: h.assertion, person: h.person}
+		if intent.linked[id] = (&knownAccount{assertion: h.assertion, person: h.person}); isGoogleQuestion(hold) {
+			intent.linked[id] = h.boundByAnswer()
+		}
 	}
 	if predicted.getInt("count") == 0 {
 		return
@@ -277,6 +284,7 @@ func (sc *stepContext) answerInBulk() {
 		sc.fail(previews, "a bulk answer differs from its dry run", "%v, then %s", predicted, actual.body)
 	}
 	sc.succeeded["bulk answer"]++
+	sc.succeeded["bulk answer: "+cause]++
 	for _, user := range sc.now.resources["user"] {
 		if a := intent.linked[user.id()]; a != nil {
 			sc.expectSignInAs(object{"user": user.id(), "signs_in": isActive(user)}, a.person, a.assertion)

@@ -86,6 +86,17 @@ func (sc *stepContext) changeGroupMembers() {
 	}))
 }
 
+func (sc *stepContext) passDays(days int) {
+	sc.next.global = true
+	sc.withActor(operator).sendAndCheck("time", fmt.Sprint(days, " days pass"), nil, func() response {
+		sc.checkNoSilentGap(func() {
+			sc.advanceClock(time.Duration(days) * 24 * time.Hour)
+			sc.removeExpiredRecords()
+		})
+		return response{status: http.StatusOK}
+	})
+}
+
 var groupNames = []string{"Engineering", "Sales", "Support"}
 
 // providerSteps lists the steps that simulate the identity provider, sign-ins, event consumers and the passage of time.
@@ -117,17 +128,7 @@ var providerSteps = []stepKind{
 			sc.checkWithheldAttributes(sc.organization, "an application", sc.fetchClaims(sc.browsers[id]))
 		}
 	}},
-	{2, func(sc *stepContext) {
-		days := pick(sc, 2, 2, 31)
-		sc.next.global = true
-		sc.withActor(operator).sendAndCheck("time", fmt.Sprint(days, " days pass"), nil, func() response {
-			sc.checkNoSilentGap(func() {
-				sc.advanceClock(time.Duration(days) * 24 * time.Hour)
-				sc.removeExpiredRecords()
-			})
-			return response{status: http.StatusOK}
-		})
-	}},
+	{2, func(sc *stepContext) { sc.passDays(pick(sc, 2, 2, 31)) }},
 	{5, func(sc *stepContext) { sc.compareMirrors() }},
 	{2, (*stepContext).deliverWebhooks},
 }
