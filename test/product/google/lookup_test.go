@@ -108,6 +108,10 @@ func TestLookup_writesNothingForAnAccountThatARunWouldNotCreate(t *testing.T) {
 		"kept out": func(w *workspace) {
 			regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{}, string(w.addUser(directory.SourceJIT, "bob", "")))
 		},
+		"an open question": func(w *workspace) {
+			w.addUser(directory.SourceJIT, "bob", "")
+			w.Sync()
+		},
 		"another customer's account": func(w *workspace) {
 			w.Customer.PurgeUser(id("bob"))
 			w.Google.AddCustomer("C0other").PutUser(googletest.User{ID: id("bob"), Email: "bob@labs.example"})
@@ -264,6 +268,27 @@ func TestLookup_readsAgainAfterAnOwnersChange(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLookup_endsARunThatHasNotSeenTheAccount(t *testing.T) {
+	w := newWorkspaceWithoutJIT(t, append(numbered(10), "ann")...)
+	w.putGroup("staff", "ann", "u000")
+	w.Start(true, id("staff"))
+	w.change(remove, "ann")
+	var hasLookedUp atomic.Bool
+	w.Customer.SetFault(func(r *googletest.Request) googletest.Fault {
+		if r.Method == "members.list" && !hasLookedUp.Swap(true) {
+			w.hire("bob")
+			w.putGroup("staff", "u000", "bob")
+			w.lookUp("bob")
+		}
+		return googletest.Fault{}
+	})
+	w.Sync()
+	w.wantState("active", "ann", "bob") // Neither the lookup nor the run that it has ended removes the leaver.
+	w.wantOutcome(w.Sync(), "none")
+	w.wantState("inactive", "ann")
+	w.wantState("active", "bob")
 }
 
 func TestLookup_letsAnOverdueRunFinish(t *testing.T) {
