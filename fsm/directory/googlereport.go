@@ -131,6 +131,9 @@ func (f GoogleFinding) IsAboutGroups() bool {
 // MaxGoogleFindings is the maximum number of IDs that a report holds for each kind of finding.
 const MaxGoogleFindings = 100
 
+// RootFindingID stands for the root user, who has no record before their first sign-in.
+const RootFindingID = "root"
+
 // GoogleFindings holds the findings of one kind.
 type GoogleFindings struct {
 	Count uint32

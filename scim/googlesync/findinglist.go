@@ -90,7 +90,7 @@ func (s snapshot) describePerson(id, address string, question *directory.Hold) a
 	if question != nil {
 		item.Hold, item.Account = question.ID, cmp.Or(address, question.Address)
 	}
-	if root := s.o.Record().RootEmail; id == rootFindingID {
+	if root := s.o.Record().RootEmail; id == directory.RootFindingID {
 		user, _ := s.o.UserByName(root)
 		item.ID, item.Name, item.IsRoot = string(cmp.Or(user, new(directory.User)).ID), root, root != ""
 	} else if user := s.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {

@@ -6,9 +6,6 @@ import (
 	"domicile/fsm/directory"
 )
 
-// rootFindingID stands for the root user, who has no record before their first sign-in.
-const rootFindingID = "root"
-
 var noSubject directory.GoogleSubject
 
 // subjectOf returns the subject of a finding about an account.

@@ -182,7 +182,7 @@ func (s *groupSearch) climb(ctx context.Context) {
 }
 
 func (s *groupSearch) selects(g google.Group) bool {
-	return isSelected(s.sync, g.ID) || isMatched(s.sync.Patterns, g)
+	return isSelected(s.sync, g.ID) || directory.MatchesGoogleGroup(s.sync.Patterns, groupName(g), g.Email)
 }
 
 // isOwnGroup keeps another customer from selecting the account, with a group whose name matches a pattern.

@@ -172,7 +172,7 @@ func (s *Service) listGroups(ctx context.Context, call api.Call, _ api.None) (ap
 	out := collections.Map(groups, func(g google.Group) api.GoogleGroup {
 		return api.GoogleGroup{
 			ID: g.ID, Name: groupName(g), Email: g.Email, Members: directMembers(g),
-			Selected: isSelected(now.sync, g.ID), Matched: isMatched(now.sync.Patterns, g),
+			Selected: isSelected(now.sync, g.ID), Matched: directory.MatchesGoogleGroup(now.sync.Patterns, groupName(g), g.Email),
 		}
 	})
 	slices.SortFunc(out, func(a, b api.GoogleGroup) int {

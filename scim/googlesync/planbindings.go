@@ -161,7 +161,7 @@ func (p *planner) findUnboundUsers() {
 	for _, id := range p.ids {
 		account := p.accounts[id]
 		if p.isRoot(account) && p.users[id] == nil && !account.IsActive() {
-			p.findings.add(directory.FoundSuspended, rootFindingID, p.subjectOf(id))
+			p.findings.add(directory.FoundSuspended, directory.RootFindingID, p.subjectOf(id))
 		}
 		for _, user := range p.unboundUsersOf(account) {
 			switch isKnown[user.ID] = true; {

@@ -264,7 +264,7 @@ func (r reader) findGroups(ctx context.Context, ids, patterns []string) {
 	}
 	chosen := slices.Concat(ids, slices.Collect(maps.Keys(r.deleted)), slices.Collect(maps.Keys(r.unreadable)))
 	for id, g := range r.listed {
-		if isMatched(patterns, g) {
+		if directory.MatchesGoogleGroup(patterns, groupName(g), g.Email) {
 			chosen = append(chosen, id)
 		}
 	}

@@ -1,27 +1,24 @@
-package googlesync
+package directory
 
 import (
 	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"domicile/internal/google"
 )
 
-func TestPattern_matchesNameOrAddressInAnyCase(t *testing.T) {
-	group := google.Group{ID: "1", Name: "Sales (EU)", Email: "app-sales@acme.example"}
+func TestGooglePattern_matchesNameOrAddressInAnyCase(t *testing.T) {
 	for pattern, want := range map[string]bool{
 		"app-*": true, "APP-*": true, "*-sales": true, "*": true, "sales (*)": true, "*@acme.example": true, "a*p*s": true, "app-sales": true,
 		"app-": false, "pp-*": false, "app-?ales": false, "*@labs.example": false, "app-sales*sales": false, "sales": false,
 	} {
-		if got := isMatched([]string{pattern}, group); got != want {
+		if got := MatchesGoogleGroup([]string{pattern}, "Sales (EU)", "app-sales@acme.example"); got != want {
 			t.Errorf("%q matches: %t, want %t", pattern, got, want)
 		}
 	}
 }
 
-func FuzzPattern_agreesWithARegularExpression(f *testing.F) {
+func FuzzGooglePattern_agreesWithARegularExpression(f *testing.F) {
 	f.Add("a*b*b", "abb")
 	f.Add("ab*ba", "aba")
 	f.Fuzz(func(t *testing.T, pattern, text string) {

@@ -1,19 +1,16 @@
-package googlesync
+package directory
 
 import (
 	"slices"
 	"strings"
-
-	"domicile/fsm/directory"
-	"domicile/internal/google"
 )
 
-// isMatched reports whether one of the patterns matches a group's name, its address, or the address before the at sign.
-func isMatched(patterns []string, g google.Group) bool {
-	local, _, _ := strings.Cut(g.Email, "@")
+// MatchesGoogleGroup reports whether one of the patterns matches a group's name, its address, or the address before the at sign.
+func MatchesGoogleGroup(patterns []string, name, address string) bool {
+	local, _, _ := strings.Cut(address, "@")
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		return slices.ContainsFunc([]string{groupName(g), g.Email, local}, func(name string) bool {
-			return matchesPattern(directory.Fold(pattern), directory.Fold(name))
+		return slices.ContainsFunc([]string{name, address, local}, func(text string) bool {
+			return matchesPattern(Fold(pattern), Fold(text))
 		})
 	})
 }
