@@ -18,7 +18,8 @@ func (req *Request) describeAuditRow(
 	values := map[string]sentencePart{
 		"actor": actor, "subject": {Name: subject.Name, URL: subject.URL}, "event": {Name: row.Event},
 	}
-	if isAboutUser := strings.HasPrefix(row.Event, "user") || row.Event == "access.changed"; isAboutUser && subject.URL == "" {
+	isAboutUser := strings.HasPrefix(row.Event, "user") || row.Event == "access.changed" || row.Event == "google.bound"
+	if isAboutUser && subject.URL == "" {
 		values["subject"] = sentencePart{Text: req.Language.Text("a former user")}
 	}
 	format := cmp.Or(auditEvents[row.Event], "{actor} caused the event {event}")
@@ -159,6 +160,7 @@ var auditEvents = map[string]string{
 	"domain.missing":                     "{actor} could not find the DNS record of the domain {subject}",
 	"domain.verified":                    "{actor} verified the domain {subject}",
 	"google.approved":                    "{actor} approved changes from Google Workspace",
+	"google.bound":                       "{actor} assigned a Google account to {subject}",
 	"google.connected":                   "{actor} connected Google Workspace",
 	"google.disconnected":                "{actor} disconnected Google Workspace",
 	"google.readmitted":                  "{actor} readmitted a user from Google Workspace",

@@ -93,7 +93,7 @@ func showDirectorySync(req *Request) (any, error) {
 		health.GoogleProblems = data.Google.Problems
 	}
 	data.Failures, data.Stops = len(health.SyncFailures), findSyncStops(req, &health)
-	data.Status = findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil)
+	data.Status = refineGoogleStatus(findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil), data.Google)
 	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
 		return data, err
 	}

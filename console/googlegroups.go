@@ -39,6 +39,10 @@ type googleGroupsData struct {
 	Everybody               bool
 	Saved                   string // the IDs of the groups that were selected when the form was first shown
 	WasEverybody            string // the value of the field "everybody" at that time
+	Patterns, WasPatterns   string // one per line
+	Matched                 []googleGroupRow
+	MatchedCount            int
+	ConsentExpires          *time.Time
 	Search                  string
 	Selected, Offered       []googleGroupRow
 	OfferedIDs              string
@@ -56,7 +60,20 @@ type googleGroupRow struct {
 // readGoogleSelection returns the selection in a form. The checked groups that were offered are in the fields of a bulk action.
 func readGoogleSelection(form url.Values) api.GoogleSelection {
 	groups := slices.Concat(form["groups"], form["ids"], strings.Fields(form.Get("all")))
-	return api.GoogleSelection{Everybody: form.Get("everybody") == "true", Groups: slices.Compact(slices.Sorted(slices.Values(groups)))}
+	return api.GoogleSelection{
+		Everybody: form.Get("everybody") == "true", Groups: slices.Compact(slices.Sorted(slices.Values(groups))),
+		Patterns: splitPatterns(form.Get("patterns")),
+	}
+}
+
+// splitPatterns splits at lines only, because the name of a group can have spaces and commas.
+func splitPatterns(text string) (patterns []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && !slices.Contains(patterns, line) {
+			patterns = append(patterns, line)
+		}
+	}
+	return patterns
 }
 
 func googleGroupsReturnPath(req *Request) string {
@@ -75,16 +92,18 @@ func showGoogleGroups(req *Request) (any, error) {
 	selection := sync.GoogleSelection
 	data.IsConnected, data.HasStarted, data.Saved = true, sync.Started, strings.Join(sync.Groups, " ")
 	data.WasEverybody = cmp.Or(req.Form.Get("was_everybody"), strconv.FormatBool(sync.Everybody))
+	data.WasPatterns, data.ConsentExpires = strings.Join(sync.Patterns, "\n"), sync.ConsentExpires
 	if req.Form.Has("everybody") {
+		data.WasPatterns = req.Form.Get("was_patterns")
 		selection, data.Saved, data.Search = readGoogleSelection(req.Form), req.Form.Get(ui.FieldWas), req.Form.Get("search")
 	}
-	data.Everybody = selection.Everybody
+	data.Everybody, data.Patterns = selection.Everybody, strings.Join(selection.Patterns, "\n")
 	listed, failure, err := listGoogleGroups(req)
 	if err != nil {
 		return nil, err
 	}
 	data.Failure = failure
-	unlisted := data.addListedGroups(listed, selection.Groups)
+	unlisted := data.addListedGroups(listed, selection)
 	return data, data.addUnlistedGroups(req, unlisted)
 }
 
@@ -108,19 +127,26 @@ func listGoogleGroups(req *Request) (groups []api.GoogleGroup, failure string, e
 	return found.Groups, "", err
 }
 
-// addListedGroups returns the selected IDs that the list does not have.
-func (d *googleGroupsData) addListedGroups(listed []api.GoogleGroup, selected []string) (unlisted map[string]string) {
+// addListedGroups returns the selected IDs that the list does not have. It does not offer the groups that a pattern matches, because
+// one that is selected as well stays when it no longer matches.
+func (d *googleGroupsData) addListedGroups(listed []api.GoogleGroup, selection api.GoogleSelection) (unlisted map[string]string) {
 	unlisted = make(map[string]string)
-	for _, id := range selected {
+	for _, id := range selection.Groups {
 		unlisted[id] = id
 	}
 	search := directory.Fold(strings.TrimSpace(d.Search))
 	for _, group := range listed {
+		group.Matched = directory.MatchesGoogleGroup(selection.Patterns, group.Name, group.Email) // The patterns may not be saved yet.
+		if group.Matched {
+			if d.MatchedCount++; len(d.Matched) < maxOfferedGroups {
+				d.Matched = append(d.Matched, googleGroupRow{group, true})
+			}
+		}
 		switch _, isSelected := unlisted[group.ID]; {
 		case isSelected:
 			d.Selected = append(d.Selected, googleGroupRow{group, true})
 			delete(unlisted, group.ID)
-		case !directory.ContainsWords(search, directory.Fold(group.Name), directory.Fold(group.Email)):
+		case group.Matched, !directory.ContainsWords(search, directory.Fold(group.Name), directory.Fold(group.Email)):
 		case len(d.Offered) < maxOfferedGroups:
 			d.Offered = append(d.Offered, googleGroupRow{group, true})
 		default:
@@ -173,21 +199,45 @@ func saveGoogleSelection(req *Request) (Result, error) {
 	if req.Form.Get("everybody") == req.Form.Get("was_everybody") {
 		entered.Everybody = sync.Everybody
 	}
-	kept := slices.DeleteFunc(slices.Clone(sync.Groups), func(id string) bool {
-		return slices.Contains(saved, id) && !slices.Contains(entered.Groups, id)
-	})
-	added := slices.DeleteFunc(entered.Groups, func(id string) bool { return slices.Contains(saved, id) || slices.Contains(kept, id) })
-	next := api.GoogleSelection{Everybody: entered.Everybody, Groups: append(append([]string{}, kept...), added...)}
-	save := func(req *Request) (Result, error) {
-		patch, err := api.NewPatch[api.GoogleSelection](next)
-		if err == nil {
-			_, err = runOp(req, api.Do.UpdateGoogleSync, patch)
-		}
-		return Result{Text: "The selection was saved.", Redirect: googleGroupsReturnPath(req)}, err
+	next := api.GoogleSelection{
+		Everybody: entered.Everybody, Groups: mergeList(sync.Groups, saved, entered.Groups),
+		Patterns: mergeList(sync.Patterns, splitPatterns(req.Form.Get("was_patterns")), entered.Patterns),
 	}
-	isEmpty := !next.Everybody && len(next.Groups) == 0 // The operation rejects this, so there is nothing to ask.
-	if sync.Started && !isEmpty && (len(kept) < len(sync.Groups) || sync.Everybody && !next.Everybody) {
+	save := func(req *Request) (Result, error) {
+		return Result{Text: "The selection was saved.", Redirect: googleGroupsReturnPath(req)}, req.updateGoogleSelection(next)
+	}
+	isNarrower := lacksAny(next.Groups, sync.Groups) || lacksAny(next.Patterns, sync.Patterns) || (sync.Everybody && !next.Everybody)
+	if sync.Started && isNarrower && !isEmptySelection(next) { // The operation rejects an empty one, so there is nothing to ask.
 		return withConfirmation(narrowSelectionPrompt, save)(req)
 	}
 	return save(req)
+}
+
+func (req *Request) updateGoogleSelection(next api.GoogleSelection) error {
+	// A patch would take null for "no change".
+	next.Groups, next.Patterns = append([]string{}, next.Groups...), append([]string{}, next.Patterns...)
+	patch, err := api.NewPatch[api.GoogleSelection](next)
+	if err == nil {
+		_, err = runOp(req, api.Do.UpdateGoogleSync, patch)
+	}
+	return err
+}
+
+func isEmptySelection(s api.GoogleSelection) bool {
+	return !s.Everybody && len(s.Groups)+len(s.Patterns) == 0
+}
+
+// mergeList returns a copy of current with the changes that lead from before to after.
+func mergeList(current, before, after []string) []string {
+	merged := slices.DeleteFunc(slices.Clone(current), func(v string) bool { return slices.Contains(before, v) && !slices.Contains(after, v) })
+	for _, v := range after {
+		if !slices.Contains(before, v) && !slices.Contains(merged, v) {
+			merged = append(merged, v)
+		}
+	}
+	return merged
+}
+
+func lacksAny(list, values []string) bool {
+	return slices.ContainsFunc(values, func(v string) bool { return !slices.Contains(list, v) })
 }

@@ -27,14 +27,18 @@ const GoogleConnectedText = "Google Workspace is connected."
 var GoogleSyncPage = Page{
 	Path: googleSyncPath, Title: googleName, Section: sectionSync, File: "google-sync", IsRelevant: hasToDoWithGoogle,
 	Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
-	Show: func(req *Request) (any, error) { return loadGoogleSync(req) },
-	Actions: map[string]Action{
-		"connect": connectGoogle, "run": runGoogleSync, "approve": approveGooglePlan, "readmit": readmitGoogleUser,
-		"disconnect": withConfirmation(confirmPrompt{
-			Title: "Disconnect Google Workspace?", Button: "Disconnect",
-			Text: "Users and groups stay as they are, so users who leave keep their access. To connect again, a Google administrator must consent again.",
-		}, newButtonAction(api.Do.DeleteGoogleSync, Result{Text: "Google Workspace was disconnected."})),
-	},
+	Show:    func(req *Request) (any, error) { return loadGoogleFindings(req) },
+	Actions: newGoogleSyncActions(),
+}
+
+func newGoogleSyncActions() map[string]Action {
+	actions := newGoogleRepairs(googleSyncPath)
+	actions["connect"] = connectGoogle
+	actions["disconnect"] = withConfirmation(confirmPrompt{
+		Title: "Disconnect Google Workspace?", Button: "Disconnect",
+		Text: "Users and groups stay as they are, so users who leave keep their access. To connect again, a Google administrator must consent again.",
+	}, newButtonAction(api.Do.DeleteGoogleSync, Result{Text: "Google Workspace was disconnected."}))
+	return actions
 }
 
 // GoogleConsentFailurePage says why a consent has failed. It has no route, because it is shown at the URL of the callback, where
@@ -54,11 +58,6 @@ func FindGoogleConsentStart(next string) string {
 	}
 	return next
 }
-
-var (
-	runGoogleSync     = newButtonAction(api.Do.RunGoogleSync, Result{Text: "The sync was requested."})
-	readmitGoogleUser = newFormAction(api.Do.ReadmitGoogleUser, Result{Text: "The sync may now bring this user back."})
-)
 
 // findGoogleSync returns nil if the organization is not connected.
 func findGoogleSync(req *Request) (*api.GoogleSync, error) {
@@ -103,13 +102,16 @@ type googleSyncData struct {
 	Obstacle *attentionItem // why no administrator can consent now; nil if one can
 	Halt     *attentionItem // why no run takes place; nil if runs do
 	Problems []*attentionItem
-	Failure  string // why the last run was incomplete, in English
+	Failure  string       // why the last run was incomplete, in English
+	Cause    *googleCause // what Google's error means; nil if there was none
+
+	SignInURL string
 
 	Waiting, Applied []googleChange
-	Losing           *googleFinding // the users from whom the waiting changes take access
+	PlanFindings     []googleFinding // those that an owner reviews before approving
 	Findings         []googleFinding
 
-	May struct{ SetUp, Approve, Readmit, Disconnect bool }
+	May struct{ SetUp, Approve, Readmit, Disconnect, Block, Deactivate bool }
 }
 
 // Scopes returns the short names of the scopes that a consent asks for.
@@ -120,6 +122,29 @@ func (d *googleSyncData) HasConsent() bool { return hasGoogleConsent(d.Sync) }
 
 func hasGoogleConsent(sync *api.GoogleSync) bool {
 	return sync != nil && !slices.Contains(sync.Problems, directory.GoogleConsentEnded.String())
+}
+
+// CanConnect reports whether the caller can start a consent. It is false if Google denies access for a cause that a consent does
+// not repair.
+func (d *googleSyncData) CanConnect() bool {
+	isFutile := !d.HasConsent() && d.Cause != nil && !d.Cause.ConsentHelps
+	return d.May.SetUp && d.Obstacle == nil && !isFutile
+}
+
+// PossibleLeaver returns the administrator whose departure may have ended the consent, or nil if that person has no access.
+func (d *googleSyncData) PossibleLeaver() *api.GoogleAdministrator {
+	if d.HasConsent() || (d.Cause != nil && !d.Cause.MayBeLeaver) {
+		return nil
+	}
+	if administrator := d.Sync.Administrator; administrator != nil && administrator.Active {
+		return administrator
+	}
+	return nil
+}
+
+// ShouldConnect reports whether a consent is the next step.
+func (d *googleSyncData) ShouldConnect() bool {
+	return d.CanConnect() && (!d.HasConsent() || d.Sync.ConsentExpires != nil)
 }
 
 // IsRunning is false for a requested run that cannot take place.
@@ -142,26 +167,26 @@ func loadGoogleSync(req *Request) (*googleSyncData, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := &googleSyncData{Sync: source.Google}
+	data := &googleSyncData{Sync: source.Google, SignInURL: req.URL("/sign-in")}
 	data.May.SetUp, data.May.Approve = GoogleConsentOperation.Allows(req.Caller), api.Do.ApproveGooglePlan.Allows(req.Caller)
 	data.May.Readmit = api.Do.ReadmitGoogleUser.Allows(req.Caller) && req.Caller.CanChangeOwners()
 	data.May.Disconnect = api.Do.DeleteGoogleSync.Allows(req.Caller)
+	data.May.Block = api.Do.BlockUser.Allows(req.Caller)
+	data.May.Deactivate = data.May.Block && api.Do.UpdateUser.Allows(req.Caller) // Only owners can deactivate.
 	data.Obstacle, data.Halt = findGoogleObstacles(req, &source, gaps)
 	sync := data.Sync
 	if sync == nil {
 		return data, nil
 	}
 	health := api.Health{GoogleProblems: sync.Problems}
-	data.Status = findSyncStatus(&source.Organization, gaps, &health, sync.Started)
+	data.Status = refineGoogleStatus(findSyncStatus(&source.Organization, gaps, &health, sync.Started), sync)
+	// An expiring consent has a banner of its own, with the date.
+	health.GoogleProblems = mergeList(sync.Problems, []string{directory.GoogleConsentExpires.String()}, nil)
 	data.Problems, data.Failure = findSyncStops(req, &health), googleFailureTexts[sync.Failure]
-	data.Waiting, data.Applied = describeGoogleChanges(sync.Waiting), describeGoogleChanges(sync.Applied)
-	for _, found := range sync.Findings {
-		if finding := describeGoogleFinding(req, found); found.Kind == directory.FoundLosingAccess.String() {
-			data.Losing = &finding
-		} else {
-			data.Findings = append(data.Findings, finding)
-		}
+	if sync.Error != nil {
+		data.Cause = googleCauses[sync.Error.Cause]
 	}
+	data.Waiting, data.Applied = describeGoogleChanges(sync.Waiting), describeGoogleChanges(sync.Applied)
 	return data, nil
 }
 
@@ -216,10 +241,17 @@ func approveGooglePlan(req *Request) (Result, error) {
 	}
 	if sync.Started {
 		prompt.Title = "Approve the removals?"
-		prompt.Text = "We read Google’s directory again. If that leads to other large removals, they wait for a new approval."
+		prompt.Text = "We read Google’s directory again, and apply those of these removals that it still calls for. The approval covers no others."
 	}
 	for _, finding := range sync.Findings {
-		if finding.Kind == directory.FoundLosingAccess.String() {
+		switch finding.Kind {
+		case directory.FoundMatched.String():
+			prompt.Effects = append(prompt.Effects, req.Language.Text("%d users will follow the Google account that has their address.", finding.Count))
+		case directory.FoundUnknown.String():
+			if !sync.Started {
+				prompt.Effects = append(prompt.Effects, req.Language.Text("%d users whom Google does not know stay active.", finding.Count))
+			}
+		case directory.FoundLosingAccess.String():
 			prompt.Impact.add(req, "%d users will be deactivated or lose a group.", finding.Count)
 			if slices.ContainsFunc(finding.Items, func(item api.GoogleFindingItem) bool { return item.ID == req.Caller.User }) {
 				prompt.Impact.Sentences = append(prompt.Impact.Sentences,
@@ -254,34 +286,14 @@ func describeGoogleChanges(changes []api.GoogleChange) (described []googleChange
 	return described
 }
 
-// googleFinding lists the users or groups with one kind of finding.
-type googleFinding struct {
-	googleFindingText
-	Kind    string
-	Count   int
-	Items   []sentencePart
-	Omitted int // the number of users or groups that are only counted
-}
-
-func describeGoogleFinding(req *Request, found api.GoogleFinding) googleFinding {
-	finding := googleFinding{
-		googleFindingText: googleFindingTexts[found.Kind], Kind: found.Kind, Count: found.Count, Omitted: found.Count - len(found.Items),
-	}
-	for _, item := range found.Items {
-		part := sentencePart{Name: cmp.Or(item.Name, item.ID)}
-		if !finding.IsAboutGroups {
-			part.URL = req.URL("/people/" + item.ID)
-		}
-		finding.Items = append(finding.Items, part)
-	}
-	slices.SortFunc(finding.Items, func(a, b sentencePart) int { return cmp.Compare(directory.Fold(a.Name), directory.Fold(b.Name)) })
-	return finding
-}
-
 // checkGoogleSync adds the states in which leavers may keep their access. None can be dismissed.
 func (l *attentionList) checkGoogleSync(health *api.Health) {
 	for _, problem := range health.GoogleProblems {
 		text := googleProblemTexts[problem]
-		l.add(urgent, text.Text).link(text.Action, l.req.URL(googleSyncPath)).Detail = l.req.Language.Text(text.Detail)
+		level := urgent
+		if problem == directory.GoogleConsentExpires.String() {
+			level = warning
+		}
+		l.add(level, text.Text).link(text.Action, l.req.URL(googleSyncPath)).Detail = l.req.Language.Text(text.Detail)
 	}
 }

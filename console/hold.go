@@ -125,6 +125,9 @@ func answerSamePerson(req *Request) (Result, error) {
 	}
 	return answerHold(req, answer, "The account was confirmed.", func(hold holdView, out *api.HoldAnswered) confirmPrompt {
 		prompt := confirmPrompt{Title: "Is this %s?", TitleArg: out.UserName, Button: "Same person", Text: accountGetsUser}
+		if hold.IsFromGoogleSync() {
+			prompt.Effects = append(prompt.Effects, req.Language.Text("The sync then updates this user, and deactivates them if Google suspends or deletes the account."))
+		}
 		if role := req.findRole(hold, out.User); role.Rank() >= directory.RoleAdministrator.Rank() {
 			prompt.Effects = append(prompt.Effects, req.Language.Text("The user has the role %s.", req.Language.Label(string(role))))
 		}
@@ -167,6 +170,8 @@ func (h holdView) DifferentPersonText() string {
 		return "The former user is deleted. The new person gets a new user with the attributes and groups from directory sync, but without the former user’s manual roles, linked accounts or identity in your applications."
 	case h.IsAboutDuplicate():
 		return "Both users stay as they are. Directory sync cannot give one of them the other’s name until you rename or delete that user."
+	case h.IsFromGoogleSync():
+		return "The next run of the sync creates a user for the account, with none of the roles, teams or data of an existing one."
 	case h.CreatesUser:
 		return "The account gets a new user, with none of the roles, teams or data of an existing one."
 	}
@@ -177,6 +182,9 @@ func (h holdView) DifferentPersonText() string {
 func (h holdView) RefusalText() string {
 	if h.IsAboutUser() {
 		return "The user is blocked, and stays inactive whatever your identity provider sends. If you unblock the user, you are asked again."
+	}
+	if h.IsFromGoogleSync() {
+		return "The account cannot sign in, the sync creates no user for it, and you are not asked about it again. You can allow it later. No user is changed."
 	}
 	return "The account cannot sign in, and you are not asked about it again. You can allow it later. No user is changed."
 }

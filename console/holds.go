@@ -58,6 +58,10 @@ var holdCauses = map[string]holdCause{
 		"Reactivated with another external ID",
 		"The user was deactivated, and now has another external ID. Either the same person is back, or your identity provider has reused the record for someone new. The user stays inactive until you answer.",
 	},
+	"google_account": {
+		"Google account that may belong to a user",
+		"The sync with Google Workspace has found an account with a user’s address or ID, but nothing proves that it is theirs. Until you answer, the account gets no user and no groups, and its suspension deactivates nobody.",
+	},
 }
 
 // holdView is a held sign-in, prepared for display.
@@ -78,6 +82,9 @@ func (h holdView) IsAboutUser() bool { return h.Cause == directory.HoldChangedEx
 
 // IsAboutDuplicate reports whether the account signs in as the second candidate, who may be a duplicate of the first.
 func (h holdView) IsAboutDuplicate() bool { return h.Cause == directory.HoldDuplicate.String() }
+
+// IsFromGoogleSync reports whether a run asks the question, so that nobody may have tried to sign in.
+func (h holdView) IsFromGoogleSync() bool { return h.Cause == directory.HoldGoogleAccount.String() }
 
 // Label returns the value by which an owner most easily recognizes the account.
 func (h holdView) Label() string {
@@ -255,9 +262,14 @@ func (l *attentionList) checkHolds() error {
 	if holds.Total == 0 {
 		return err
 	}
-	item := l.add(warning, "%d held sign-ins wait for your answer.", holds.Total).link("Review the sign-ins", listURL)
-	if only := l.req.newHoldView(holds.Holds[0]); holds.Total == 1 {
-		item.link("Review the sign-in", only.URL).Detail = only.Label() + " · " + l.req.Language.Text(only.Why().Title)
+	text, reviewAll, reviewOne := "%d held sign-ins wait for your answer.", "Review the sign-ins", "Review the sign-in"
+	first := l.req.newHoldView(holds.Holds[0])
+	if len(holds.Count) == 1 && first.IsFromGoogleSync() {
+		text, reviewAll, reviewOne = "%d Google accounts wait for your answer.", "Compare and answer", "Compare and answer"
+	}
+	item := l.add(warning, text, holds.Total).link(reviewAll, listURL)
+	if holds.Total == 1 {
+		item.link(reviewOne, first.URL).Detail = first.Label() + " · " + l.req.Language.Text(first.Why().Title)
 	}
 	return nil
 }

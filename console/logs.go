@@ -254,7 +254,7 @@ func (req *Request) addQuestions(rows []signInRow, holds []holdView) {
 		if !row.IsHeld() {
 			continue
 		}
-		open := slices.Clone(holds)
+		open := slices.DeleteFunc(slices.Clone(holds), holdView.IsFromGoogleSync)
 		if own, err := runOp(req, api.Do.GetHold, api.None{}, row.User); err == nil { // Only an unconfirmed user has a question.
 			open = append(open, req.newHoldView(own))
 		}

@@ -39,6 +39,19 @@ func (s *setupState) waitForGooglePlan() string {
 
 func loadSetupGoogleSync(req *Request, _ *setupFlow) (any, error) { return loadGoogleSync(req) }
 
+func loadSetupGooglePlan(req *Request, _ *setupFlow) (any, error) { return loadGoogleFindings(req) }
+
+// addGoogleRepairs adds the actions of the sync's page to those of a step.
+func addGoogleRepairs(step string, actions map[string]setupAction) map[string]setupAction {
+	for name, repair := range newGoogleRepairs(setupPath + "/" + step) {
+		actions[name] = func(req *Request, _ *setupFlow) (Result, error) {
+			req.ID = "" // A repair would take the ID of the setup's connection request for that of its user or group.
+			return repair(req)
+		}
+	}
+	return actions
+}
+
 // connectGoogleInSetup continues with the selection, unless the consent replaces an earlier one.
 func connectGoogleInSetup(_ *Request, f *setupFlow) (Result, error) {
 	if f.Google == nil {

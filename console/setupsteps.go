@@ -104,19 +104,16 @@ var setupSteps = []setupStepDefinition{
 		Requires: api.Do.UpdateGoogleSync, APICall: api.Do.GetGoogleSync, CallsExternalHost: true,
 		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).isGoogleConnected, WaitsFor: (*setupState).waitForSCIM,
 		Load: loadSetupGoogleSync,
-		Actions: map[string]setupAction{
+		Actions: addGoogleRepairs(stepGoogle, map[string]setupAction{
 			"request": inSetup(requestDirectorySync), "activate": inSetup(activateDirectorySync), "connect": connectGoogleInSetup,
-		},
+		}),
 	},
 	{
 		ID: stepGooglePlan, Title: "Approve the first plan", File: "setup-google-plan",
 		Text:     "Select who is provisioned, and review what the first run will change.",
 		Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
 		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).hasGoogleStarted, WaitsFor: (*setupState).waitForGooglePlan,
-		Load: loadSetupGoogleSync,
-		Actions: map[string]setupAction{
-			"run": inSetup(runGoogleSync), "approve": inSetup(approveGooglePlan), "readmit": inSetup(readmitGoogleUser),
-		},
+		Load: loadSetupGooglePlan, Actions: addGoogleRepairs(stepGooglePlan, map[string]setupAction{}),
 	},
 	{
 		ID: "groups", Title: "Map groups", File: "setup-groups",

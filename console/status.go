@@ -28,6 +28,9 @@ var (
 	statusStopped   = status{"Stopped", "bad"}
 	statusAttention = status{"Needs attention", "bad"}
 	statusNotInPlan = status{"Not in your plan", "bad"}
+
+	statusHasFindings = status{"Active, with findings", "warn"}
+	statusIncomplete  = status{"Last run incomplete", "warn"}
 )
 
 // googleProblemStatuses has the problems during which Google's directory is not read. With the others, an owner must decide.
@@ -115,7 +118,7 @@ func loadSyncCard(req *Request, facts *organizationFacts) (statusCard, error) {
 	// A SCIM request does not say which product sent it. The owner's name for it comes first, then a sole connection.
 	switch {
 	case google != nil:
-		card.Provider, card.URL = googleName, req.URL(googleSyncPath)
+		card.Provider, card.URL, card.Status = googleName, req.URL(googleSyncPath), refineGoogleStatus(card.Status, google)
 	case facts.organization.Principal != directory.DefaultPrincipal:
 		card.Provider = facts.organization.Principal
 	case len(facts.connections) == 1 && card.Status != statusNotSetUp:

@@ -222,9 +222,9 @@ var deactivateUser = withUserConfirmation(confirmPrompt{
 	return Result{Text: "The user was deactivated."}, req.setUserActive(req.ID, false)
 })
 
-var blockUser = withUserConfirmation(confirmPrompt{
-	Title: "Block %s?", Text: blockUsers.Text, Button: "Block access",
-}, newButtonAction(api.Do.BlockUser, Result{Text: "The user was blocked."}))
+var blockUserPrompt = confirmPrompt{Title: "Block %s?", Text: blockUsers.Text, Button: "Block access"}
+
+var blockUser = withUserConfirmation(blockUserPrompt, newButtonAction(api.Do.BlockUser, Result{Text: "The user was blocked."}))
 
 var unblockUser = withUserConfirmation(confirmPrompt{
 	Title: "Unblock %s?", Button: "Unblock",

@@ -48,7 +48,7 @@ type Health struct {
 
 	RejectedCredentials []RejectedCredential `json:"rejected_credentials" doc:"The former SCIM credentials that were sent after the last request with a valid one, most recent first. Empty while directory sync is off."`
 	SyncStoppedSince    *time.Time           `json:"sync_stopped_since" doc:"The time of the last SCIM request, if the identity provider made requests on seven consecutive days, and then none for 72 hours. Otherwise null, as it is while directory sync is paused or off."`
-	GoogleProblems      []string             `json:"google_problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits" doc:"The problems of the sync with Google Workspace, most urgent first."`
+	GoogleProblems      []string             `json:"google_problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits|consent_expires" doc:"The problems of the sync with Google Workspace, most urgent first."`
 }
 
 // RejectedCredential is a SCIM credential that no longer works, but is still being sent.

@@ -170,6 +170,7 @@ var labels = map[string]string{
 	"default":                   "Default application",
 	"check_client":              "Check the client ID and secret when saving",
 	"directory_sync":            "Also request directory sync",
+	"patterns":                  "Patterns",
 	"everybody":                 "Everybody in your directory",
 }
 

@@ -221,7 +221,7 @@ func (f *googleFixture) holdRemovals() {
 	plan := f.awaitRun().Plan
 	f.run("get acme", "problems removals_held", "plan would make deactivate user: 15, remove member: 15")
 	f.wantActive("u19", true)
-	f.inbox.awaitEmail(f.t, "u0@acme.example", regexp.MustCompile(`(?s)many\s+users\s+at\s+once.*(/console/acme/google-sync)`))
+	f.inbox.awaitEmail(f.t, "u0@acme.example", regexp.MustCompile(`(?s)many\s+users\s+within\s+a\s+day.*(/console/acme/google-sync)`))
 	wait.Until(f.t, "the alert's metric counts the organization", func() bool {
 		return strings.Contains(fetchBody(f.t.Context(), f.t, f.Region, f.node.Ops+"/metrics"),
 			`domicile_google_sync_problems{problem="removals_held"} 1`)

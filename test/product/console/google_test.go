@@ -109,7 +109,9 @@ func (c *googleConsole) wantSelection(everybody bool, groups ...string) {
 // addUser adds a user who is not linked to a Google account.
 func (c *googleConsole) addUser(name string) {
 	id, address := directory.ResourceID("user-"+name), name+"@acme.example"
-	c.Propose(&command.CreateUser{ID: id, Source: directory.SourceJIT, UserFields: regiontest.NewUserFields(address, true, address)})
+	fields := regiontest.NewUserFields(address, true, address)
+	fields.Attributes = directory.Person{UserName: address, Email: address}.Document()
+	c.Propose(&command.CreateUser{ID: id, Source: directory.SourceJIT, UserFields: fields})
 }
 
 func TestGooglePage_leadsFromConsentToUsers(t *testing.T) {
@@ -195,11 +197,11 @@ func TestGooglePage_holdsRemovalsUntilTheShownPlanIsApproved(t *testing.T) {
 	}
 
 	outdated := c.form(googlePage, "approve")
-	c.Customer.PurgeUser(names[25])
+	c.Customer.PutUser(googletest.User{ID: names[0], Email: names[0] + "@acme.example"})
 	c.Sync()
-	regiontest.WantMainText(t, c.post(googlePage, outdated), "The plan has changed", "Users who lose access 26")
+	regiontest.WantMainText(t, c.post(googlePage, outdated), "The plan has changed", "Users who lose access 24")
 	regiontest.WantMainText(t, c.post(googlePage, regiontest.WithFormValues(outdated, "sure", "true")), "The plan has changed")
-	c.confirm(googlePage, c.form(googlePage, "approve"), "Approve the removals?", "26 users will be deactivated or lose a group.")
+	c.confirm(googlePage, c.form(googlePage, "approve"), "Approve the removals?", "24 users will be deactivated or lose a group.")
 	c.Sync()
 	c.want(googlePage, "Active", "!on hold")
 	c.want("", "!Removals from Google Workspace")
@@ -210,7 +212,7 @@ func TestGooglePage_explainsFailures(t *testing.T) {
 	c.Start(true)
 	c.Customer.SetFault(func(*googletest.Request) googletest.Fault { return googletest.Down })
 	c.Sync()
-	c.want(googlePage, "The last run was incomplete", "Google did not respond", "!keeps failing")
+	c.want(googlePage, "Last run incomplete", "The last run was incomplete", "Google did not respond", "503 backendError", "!keeps failing")
 	c.Ledger.Advance(3 * time.Hour)
 	c.Sync()
 	c.browser = c.OpenAsOperator()
@@ -233,19 +235,19 @@ func TestGooglePage_explainsFailures(t *testing.T) {
 }
 
 func TestGooglePage_saysWhatToDoAboutFindings(t *testing.T) {
-	c := newGoogleConsole(t, "ann", "bob", "cy")
-	c.addUser("bob")
-	c.addUser("cy")
-	c.Customer.UpdateUser("cy", func(u *googletest.User) { u.Suspended = true })
+	c := newGoogleConsole(t, "ann")
 	c.putGroup("sales", "ann")
 	c.Start(true, "id-sales")
+	c.addNamesake("bob")
+	c.addNamesake("cy")
+	c.suspend("cy")
 	ann, _ := c.State().UserByName("ann@acme.example")
 	regiontest.MustRunAsOwner(c.Tenant, api.Do.ConvertUsers, api.UserConversion{IDs: []string{string(ann.ID)}, To: "invited"}, "")
 	c.confirm("/people/"+string(ann.ID), url.Values{"do": {"deactivate"}})
 	c.Customer.DeleteGroup("id-sales")
 	c.Sync()
 	c.want(googlePage, "A user who is suspended at Google still has access here.", "Suspended at Google, but active here 1", "cy@acme.example",
-		"sign in with Google once", "bob@acme.example", "Removed here, but active at Google 1", "Groups that Google no longer has 1")
+		"Compare and answer", "bob@acme.example", "Removed here, but active at Google 1", "Groups that Google no longer has 1")
 	german := c.Do(c.browser, http.MethodGet, "/console/acme"+googlePage, nil, "Accept-Language", "de")
 	regiontest.WantMainText(t, german, "Ein bei Google gesperrter Benutzer", "Wieder zulassen", "! the ")
 

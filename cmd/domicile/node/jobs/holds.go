@@ -71,12 +71,24 @@ var holdLimitNotice = notice{
 	advice:  "Answer them in the console. Those with the same cause can be answered at once.",
 }
 
+// googleQuestionNotice replaces the notice about held sign-ins if only the sync with Google Workspace asks, so that nobody waits.
+var googleQuestionNotice = notice{
+	kind: directory.MessageHolds, to: ownerRecipients, page: holdsPage,
+	subject: "The Google Workspace sync for {organization} has questions",
+	summary: "Some Google accounts have the address or ID of an existing user, but nothing proves that they are the same person. Until an owner decides, these accounts get no user and no groups.",
+	advice:  "Compare each account with its possible users in the console, and say whether they are the same person.",
+}
+
 // countQuestions returns a fact for each kind of question that is open. The email names nobody, because an account's holder
 // chooses its name.
-func (c emailComposer) countQuestions(view *state.View, o *state.Organization) (facts []mail.Fact) {
-	accounts, users := 0, 0
+func (c emailComposer) countQuestions(view *state.View, o *state.Organization) (facts []mail.Fact, isOnlyGoogle bool) {
+	accounts, atGoogle, users := 0, 0, 0
 	for hold := range o.Holds() {
-		if match.IsOpen(view, o, hold) {
+		switch {
+		case !match.IsOpen(view, o, hold):
+		case hold.Cause == directory.HoldGoogleAccount:
+			atGoogle++
+		default:
 			accounts++
 		}
 	}
@@ -86,8 +98,11 @@ func (c emailComposer) countQuestions(view *state.View, o *state.Organization) (
 	if accounts > 0 {
 		facts = append(facts, mail.Fact{Title: c.Text("Accounts waiting"), Text: strconv.Itoa(accounts)})
 	}
+	if atGoogle > 0 {
+		facts = append(facts, mail.Fact{Title: c.Text("Questions of the Google Workspace sync"), Text: strconv.Itoa(atGoogle)})
+	}
 	if users > 0 {
 		facts = append(facts, mail.Fact{Title: c.Text("Users with a changed external ID"), Text: strconv.Itoa(users)})
 	}
-	return facts
+	return facts, accounts+users == 0
 }

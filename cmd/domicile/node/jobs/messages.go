@@ -97,16 +97,23 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	}
 	facts := c.collectFacts(o, m, n)
 	if m.Kind == directory.MessageHolds {
-		counts := c.countQuestions(view, o)
+		counts, isOnlyGoogle := c.countQuestions(view, o)
 		if len(counts) == 0 {
 			return nil // Everything was answered before the email could be sent.
 		}
 		if facts = append(facts, counts...); o.HoldCount() >= directory.MaxHolds {
 			n = &holdLimitNotice
+		} else if isOnlyGoogle {
+			n = &googleQuestionNotice
 		}
 	}
 	var emails []mail.Message
 	owners, to := findOwnerEmails(o, m.At), slices.Clone(n.to(c, org, m))
+	otherAdvice := contactOwnerAdvice
+	if m.Kind == directory.MessageGoogleSync {
+		owners, to = c.findGoogleRecipients(o, m)
+		facts, otherAdvice = append(facts, c.collectGoogleFacts(o, m)...), noOwnerLeftAdvice
+	}
 	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.
 		to = append(to, owners...)
 	}
@@ -133,7 +140,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 		case isActor:
 			email.Text = []string{render(n.actorText)}
 		case !slices.Contains(owners, address) && !slices.Contains(c.operators, address):
-			email.Text[1] = render(contactOwnerAdvice)
+			email.Text[1] = render(otherAdvice)
 		}
 		if !slices.Contains(owners, address) && link != reviewsPage {
 			link = pageLink{}
@@ -193,16 +200,21 @@ const maxOwners = 10
 
 // findOwnerEmails returns the root user's email address. If the organization has no root user, it returns the addresses
 // of users with the owner role.
-func findOwnerEmails(o *state.Organization, now directory.Time) (addresses []string) {
+func findOwnerEmails(o *state.Organization, now directory.Time) []string {
 	if root := o.Record().RootEmail; root != "" {
 		return []string{root}
 	}
-	owners := access.Filter{Role: directory.RoleOwner}
-	for user := range owners.FindCandidates(o, 0, now) {
+	return findEmailsByRole(o, directory.RoleOwner, now, nil)
+}
+
+// findEmailsByRole returns the addresses of up to maxOwners active users with a role, apart from the given ones.
+func findEmailsByRole(o *state.Organization, role directory.RoleID, now directory.Time, except []string) (addresses []string) {
+	holders := access.Filter{Role: role}
+	for user := range holders.FindCandidates(o, 0, now) {
 		if len(addresses) == maxOwners {
 			break
 		}
-		if user.Email() != "" && owners.Matches(o, user, now) {
+		if user.Email() != "" && !slices.Contains(except, user.Email()) && holders.Matches(o, user, now) {
 			addresses = append(addresses, user.Email())
 		}
 	}

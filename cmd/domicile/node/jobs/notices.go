@@ -175,14 +175,19 @@ var notices = [...]notice{
 		advice:  "Enter the new secret in your identity provider, then finish the rotation in the console. If the new secret is lost, rotate the secret again.",
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GoogleConsentEnded.String(), to: ownerRecipients, page: googleSyncPage,
-		subject: "Reconnect Google Workspace for {organization}",
+		subject: "The Google Workspace sync for {organization} has stopped",
 		summary: "Google no longer lets us read your directory. Until it does, users who leave keep their access.",
-		advice:  "Ask a Google administrator to consent again. A consent ends when it is revoked, when its administrator leaves or loses the role, and when the OAuth client changes.",
+		advice:  "The console shows the cause and its repair. If the administrator who consented has left, block them there, because the sync can no longer deactivate them.",
+	}, {
+		kind: directory.MessageGoogleSync, detail: directory.GoogleConsentExpires.String(), to: ownerRecipients, page: googleSyncPage,
+		subject: "The Google Workspace sync for {organization} will stop",
+		summary: "Google has limited the lifetime of your consent, because the OAuth app is External and in Testing. Once it expires, users who leave keep their access.",
+		advice:  "In the Google Cloud console, make the app Internal or publish it. Then connect Google Workspace again.",
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GoogleSuspendedHasAccess.String(), to: ownerRecipients, page: googleSyncPage,
 		subject: "A suspended Google account still has access to {organization}",
-		summary: "An account is suspended or archived at Google, but a user with its address is still active, because the sync does not manage that user.",
-		advice:  "Review the users in the console, and deactivate those who have left.",
+		summary: "An account is suspended, archived or deleted at Google, but a user with its address or ID is still active, because the sync does not manage that user.",
+		advice:  "Review the users in the console, and block those who have left.",
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GoogleReadsFail.String(), to: ownerRecipients, page: googleSyncPage,
 		subject: "The Google Workspace sync for {organization} keeps failing",
@@ -191,7 +196,7 @@ var notices = [...]notice{
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GoogleRemovalsHeld.String(), to: ownerRecipients, page: googleSyncPage,
 		subject: "Removals from {organization} wait for your approval",
-		summary: "Google’s directory would take access away from many users at once or from an owner, so we have held these changes. Suspensions still apply.",
+		summary: "Google’s directory would take access away from many users within a day, from every selected user, or from an owner, so we have held these removals. Suspensions still apply, and so do other removals that stay below the thresholds.",
 		advice:  "Review the changes in the console. Approve them, or correct the directory at Google.",
 	}, {
 		kind: directory.MessageGoogleSync, detail: directory.GooglePlanWaits.String(), to: ownerRecipients, page: googleSyncPage,
