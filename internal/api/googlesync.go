@@ -33,9 +33,9 @@ type GoogleSync struct {
 	LastRun  *time.Time   `json:"last_run_at" label:"last run" none:"never"`
 	NextRun  *time.Time   `json:"next_run_at" label:"next run" none:"none while directory sync is paused, off or not in the plan" doc:"When the next run is due. Null while directory sync is paused, off or not in the plan, and during a move."`
 	Failure  string       `json:"failure" is:"enum=none|denied|unavailable|empty|too_large|partial|not_written" doc:"Why the last run was incomplete."`
-	Error    *GoogleError `json:"error,omitempty" doc:"What Google responded, if that is why the last run was incomplete."`
+	Error    *GoogleError `json:"error,omitempty" label:"-" doc:"What Google responded, if that is why the last run was incomplete."`
 
-	Administrator  *GoogleAdministrator `json:"administrator,omitempty" doc:"Who consented. Omitted if that is unknown, or if the caller may not list users."`
+	Administrator  *GoogleAdministrator `json:"administrator,omitempty" label:"-" doc:"Who consented. Omitted if that is unknown, or if the caller may not list users."`
 	ConsentExpires *time.Time           `json:"consent_expires_at" label:"consent expires" none:"never" doc:"When Google will end the consent. Null unless the OAuth app is in testing."`
 
 	Applied  []GoogleChange  `json:"applied" doc:"The changes that the last run made."`

@@ -21,7 +21,7 @@ func newHoldCommand() *cobra.Command {
 	refused := resource[api.RefusedAccount]{
 		target: t, emptyText: "No accounts are refused.", columns: "EMAIL email, SINCE created_at, BY actor, ID id",
 	}
-	return newCommandGroup("hold", "Say who somebody is, when a sign-in is held", t,
+	return newCommandGroup("hold", "Say who somebody is, when a sign-in is held or the Google Workspace sync asks", t,
 		newListCommand(res, "list", do.ListHolds, "", "domicile hold list acme"),
 		newShowCommand(res, "get", do.GetHold, "Show a held sign-in beside the users whose account it may be"),
 		newHoldResolveCommand(t), newHoldResolveAllCommand(t),
@@ -72,7 +72,9 @@ func newHoldResolveCommand(t *target) *cobra.Command {
 		Use:   "resolve ORGANIZATION ID " + strings.Join(holdAnswers, "|"),
 		Short: "Answer a held sign-in",
 		Long: "same-person links the account to a user, and unlinks that user's other account. different-person creates a user if the\n" +
-			"connection allows just-in-time users, or if directory sync has reused a record. refuse keeps the account out.",
+			"connection allows just-in-time users, or if directory sync has reused a record. refuse keeps the account out.\n\n" +
+			"For the cause google_account, different-person lets the next run of the Google Workspace sync create the user. The person\n" +
+			"sees no reference until they sign in with Google.",
 		Example: "domicile hold resolve acme HOLD-ID same-person\ndomicile hold resolve acme HOLD-ID different-person --delete-holder",
 		Args:    ValidateArgs(cobra.ExactArgs(3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
