@@ -28,9 +28,14 @@ func TestGoogleQuestion_decidesTheUserOfItsAccount(t *testing.T) {
 				}
 				got := userAfterRun()
 				hold := sc.now.findHoldOf(p.accountID())
-				if hold == nil || got != "no user" || userAfterRun() != "no user" {
+				if hold == nil || got != "no user" {
 					t.Fatalf("the account got %s, and the question is %v", got, hold)
 				}
+				p.mailbox.handle = sc.handles[7] // The address is free now, so only the question and its answer stop a new user.
+				if got := userAfterRun(); got != "no user" {
+					t.Fatalf("after a rename, the account got %s", got)
+				}
+				hold = sc.now.findHoldOf(p.accountID())
 				if answer == "refuse" {
 					sc.newSubstep().refuse(hold, sc.held[hold.id()])
 				} else {

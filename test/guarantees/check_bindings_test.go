@@ -88,6 +88,9 @@ func (t *transition) checkNewBinding(b binding) {
 	isOwn := t.belongsTo(account.person)(user) || t.successors[b.user] == account.person
 	switch linked := t.links()[b.user]; {
 	case linked != nil && linked.subject() == b.account:
+		if isRemoved(user) { // No answer activates a user, and no run may do so before a readmission.
+			t.workspace.removed[b.user], t.workspace.mayStayOut[b.account] = []string{b.account}, true
+		}
 	case t.signIn != nil && t.signIn.user == b.user && t.signIn.sent.subject() == b.account: // checkSignIn decides.
 	case t.holders[b.user] == nil && user["external_id"] == b.account: // The user is new.
 	case t.run != nil && slices.Contains(t.workspace.approved.matches, b):
@@ -172,8 +175,9 @@ func (t *transition) checkQuestions() {
 		}
 		t.succeeded["question of a Google run"]++
 		t.held[hold.id()] = &heldSignIn{sent, t.workspace.truth.accounts[sent.subject()].person, candidateIDs(hold)}
+		earlier := candidateIDs(t.before.findHoldOf(sent.subject())) // They stay candidates when the account is renamed.
 		for _, id := range candidateIDs(hold) {
-			if user := t.after.findUser(id); !t.isPointedToBy(sent)(user) {
+			if user := t.after.findUser(id); !t.isPointedToBy(sent)(user) && !slices.Contains(earlier, id) {
 				t.fail(noLockOut, "a run asks about a user to whom the account does not point", "%v%s", sent, t.describe(user))
 			}
 		}

@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -264,8 +265,8 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 		id := user.getString("external_id")
 		t.checkAdmissionByRun(user, false)
 		others := slices.DeleteFunc(t.findUsersOf(t.before, id), func(other object) bool {
-			isAnothers := t.after.accountOf[other.id()] != "" && t.before.accountOf[other.id()] != id
-			return isAnothers || t.wasDeclinedAtGoogle(id)
+			account := cmp.Or(t.before.accountOf[other.id()], t.after.accountOf[other.id()]) // The run may have deleted the user.
+			return (account != "" && account != id) || t.wasDeclinedAtGoogle(id)
 		})
 		if len(others) > 0 || t.after.accountOf[user.id()] != id {
 			t.fail(googleSync, "a run created a second user for an account", "%s beside %s", id, mustEncodeJSON(others))
@@ -283,13 +284,11 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 	}
 }
 
-// checkQuestionHasEnded checks that a run gives an account its own user only once no candidate of its question could be meant.
+// checkQuestionHasEnded checks that a run gives an account its own user only once each candidate of its question is deleted or
+// another account's. A new address at Google answers nothing.
 func (t *transition) checkQuestionHasEnded(hold object) {
-	id := hold.getObject("account").getString("subject")
 	for _, candidate := range candidateIDs(hold) {
-		user := t.after.findResource("user", candidate)
-		hasAddress := func(d googleDirectory) bool { return namesOf(user).isPrimary(d.accounts[id].email) }
-		if t.after.accountOf[candidate] == "" && hasAddress(t.run.read) && hasAddress(t.workspace.truth) {
+		if t.after.findResource("user", candidate) != nil && t.after.accountOf[candidate] == "" {
 			t.fail(rightPerson, "a run created a user in spite of an open question", "%s", mustEncodeJSON(hold))
 		}
 	}
@@ -473,7 +472,10 @@ func (t *transition) isReported(id string, account googleAccount) bool {
 	sent := newGoogleAssertion(id)
 	sent.address = account.email
 	isAsked := t.after.findHoldOf(id) != nil || t.wasDeclined(sent)
-	return slices.ContainsFunc(t.after.filterUsers(t.isPointedToBy(sent)), func(user object) bool {
+	isInTheWay := func(user object) bool {
+		return t.isPointedToBy(sent)(user) || slices.Contains(candidateIDs(t.after.findHoldOf(id)), user.id())
+	}
+	return slices.ContainsFunc(t.after.filterUsers(isInTheWay), func(user object) bool {
 		needsNoQuestion := t.after.accountOf[user.id()] != "" || t.after.findBoundUser(id) != nil
 		return t.after.isListedAs("conflict", user.id()) && (isAsked || needsNoQuestion)
 	}) || t.after.findFinding("rejected") != nil || t.isRefusedAccount(sent)

@@ -241,7 +241,8 @@ func (sc *stepContext) restoreDeletedOrganization() {
 		sc.fail(availability, "a deleted organization cannot be restored", "%s", sc.slug)
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
-		if onlyUndo && c.kind != "session" && !sc.isCausedByExpiry(c, before) {
+		isHold := before.findResource(c.kind, c.id).getBool("declined") // No hold is restored, so its question is asked again.
+		if onlyUndo && c.kind != "session" && !isHold && !sc.isCausedByExpiry(c, before) {
 			sc.fail(previews, "undoing a deletion changed "+c.kind+" "+c.field, "%v", c)
 		}
 	}
