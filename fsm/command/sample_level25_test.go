@@ -65,6 +65,7 @@ var level25Samples = []command.Payload{
 	&command.BeginGoogleRun{Run: "run", Bindings: []directory.GoogleBinding{{Account: "1001", User: "leaver"}}},
 	&command.ReportGoogleRun{GoogleReport: directory.GoogleReport{
 		Plan: "plan", Held: []byte("held key"), Error: directory.GoogleError{Status: 403, Reason: "forbidden"}, Administrator: "leaver",
+		Root: directory.GoogleRoot{Address: directory.Hash{1}, Account: directory.Hash{2}},
 		Findings: [directory.NumGoogleFindings]directory.GoogleFindings{
 			directory.FoundDeletedGroup: {Count: 1, IDs: []string{"g2"}, Subjects: []directory.GoogleSubject{{GroupName: "Sales"}}},
 			directory.FoundMatched:      {Count: 1, IDs: []string{"leaver"}, Subjects: []directory.GoogleSubject{{Account: sampleHash(5)}}},

@@ -17,7 +17,12 @@ type GoogleReport struct {
 	Held          []byte
 	Error         GoogleError // what Google responded, if that is the cause of Failure
 	Administrator ResourceID  // the user of whoever consented, if a run has found one
+	Root          GoogleRoot
 }
+
+// GoogleRoot remembers the account that last had the root user's address, because a leaver's account is often renamed or deleted.
+// Both values are a GoogleKey. They are zero if no account has had the address.
+type GoogleRoot struct{ Address, Account Hash }
 
 // GoogleHeldKey identifies one change that waits for an owner.
 type GoogleHeldKey [8]byte
@@ -33,7 +38,7 @@ type GoogleError struct {
 
 // WithoutLevel25 returns the report without what earlier levels cannot store.
 func (r GoogleReport) WithoutLevel25() GoogleReport {
-	r.Held, r.Error, r.Administrator, r.Findings[FoundMatched] = nil, GoogleError{}, "", GoogleFindings{}
+	r.Held, r.Error, r.Administrator, r.Root, r.Findings[FoundMatched] = nil, GoogleError{}, "", GoogleRoot{}, GoogleFindings{}
 	for kind, found := range r.Findings {
 		ids := slices.DeleteFunc(slices.Clone(found.IDs), func(id string) bool { return id == "" })
 		r.Findings[kind] = GoogleFindings{Count: found.Count, IDs: ids}

@@ -77,6 +77,8 @@ func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 			wire.Uint(f, &r.Error.Status)
 			wire.Text(f, &r.Error.Reason)
 			wire.Text(f, &r.Administrator)
+			f.Fixed(r.Root.Address[:])
+			f.Fixed(r.Root.Account[:])
 		})
 	})
 }

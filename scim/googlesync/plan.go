@@ -37,6 +37,7 @@ type plan struct {
 	held     []byte // see directory.GoogleReport.Held
 	waiting  directory.GoogleChanges
 	findings *tally
+	root     directory.GoogleRoot
 }
 
 // planner compares an organization with a reading. It has no side effects.
@@ -96,6 +97,7 @@ func (p *planner) planAll() *plan {
 	p.planGroups()
 	p.planQuestions()
 	p.findUnboundUsers()
+	p.findDepartedRoot()
 	if p.sync.Started {
 		p.planBindings()
 	} else {

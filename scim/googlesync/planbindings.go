@@ -160,9 +160,6 @@ func (p *planner) findUnboundUsers() {
 	isKnown := make(map[directory.ResourceID]bool)
 	for _, id := range p.ids {
 		account := p.accounts[id]
-		if p.isRoot(account) && p.users[id] == nil && !account.IsActive() {
-			p.findings.add(directory.FoundSuspended, directory.RootFindingID, p.subjectOf(id))
-		}
 		for _, user := range p.unboundUsersOf(account) {
 			switch isKnown[user.ID] = true; {
 			case !p.hasAccess(user):
@@ -189,5 +186,22 @@ func (p *planner) findUnboundUsers() {
 		if user.Source != directory.SourceRoot && p.idOf[user.ID] == "" && !isKnown[user.ID] && p.hasAccess(user) {
 			p.findings.add(directory.FoundUnknown, string(user.ID), noSubject)
 		}
+	}
+}
+
+// findDepartedRoot reports the root user if their account is suspended or deleted. No run can deactivate the root user.
+func (p *planner) findDepartedRoot() {
+	address := p.subjectOf(p.o.Record().RootEmail).Account
+	i := slices.IndexFunc(p.ids, func(id string) bool { return p.isRoot(p.accounts[id]) })
+	switch earlier := p.sync.Report.Root; {
+	case i >= 0:
+		p.root = directory.GoogleRoot{Address: address, Account: p.subjectOf(p.ids[i]).Account}
+	case earlier.Address == address:
+		p.root, i = earlier, slices.IndexFunc(p.ids, func(id string) bool { return p.subjectOf(id).Account == earlier.Account })
+	default:
+		return
+	}
+	if i < 0 || !p.accounts[p.ids[i]].IsActive() {
+		p.findings.add(directory.FoundSuspended, directory.RootFindingID, directory.GoogleSubject{Account: p.root.Account})
 	}
 }

@@ -164,6 +164,7 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
 	r.report.Plan, r.report.Held, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.held, p.waiting, nil, p.findings
+	r.report.Root = p.root
 	if read.isPartial() {
 		r.markPartial(read.firstError)
 	}
