@@ -122,7 +122,7 @@ func (o *Organization) GoogleLinkOf(user directory.ResourceID) *directory.Link {
 	return nil
 }
 
-// The rest of this file reads the records of levels 20 to 24 as bindings, until a run has stored them.
+// The rest of this file reads a managed ID as a binding where none is stored, as in the records of levels 20 to 24.
 
 // findManagedGoogleUser returns the unbound user whose externalId is a managed ID, or nil.
 func (o *Organization) findManagedGoogleUser(account string) (found *directory.User) {
@@ -133,15 +133,23 @@ func (o *Organization) findManagedGoogleUser(account string) (found *directory.U
 		if _, isBound := o.GoogleBindingOf(user.ID); isBound || user.Source == directory.SourceRoot || o.isGoogleChoiceOpen(user) {
 			continue
 		}
-		if found == nil || cmp.Or(o.rankForGoogle(user)-o.rankForGoogle(found), cmp.Compare(user.Version, found.Version)) > 0 {
+		if found == nil || o.isPreferredForGoogle(user, found) {
 			found = user
 		}
 	}
 	return found
 }
 
-// rankForGoogle orders the users who have one externalId. Runs have followed a provisioned user, then an active one, and then a
-// linked one. Of the inactive ones, they have deactivated their own last.
+// isPreferredForGoogle orders the users who have one externalId. Runs have followed a provisioned user, then an active one, then a
+// linked one, and then the first. Of the inactive ones, they have deactivated their own last.
+func (o *Organization) isPreferredForGoogle(user, other *directory.User) bool {
+	tieBreak := cmp.Compare(user.Version, other.Version)
+	if user.IsActiveAtSource() {
+		tieBreak = cmp.Compare(other.Number, user.Number)
+	}
+	return cmp.Or(o.rankForGoogle(user)-o.rankForGoogle(other), tieBreak) > 0
+}
+
 func (o *Organization) rankForGoogle(user *directory.User) (rank int) {
 	if user.Source == directory.SourceSCIM {
 		rank += 4

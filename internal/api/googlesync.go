@@ -9,7 +9,7 @@ type GoogleSyncOperations struct {
 	UpdateGoogleSync   Operation[Patch[GoogleSelection], GoogleSync] `call:"PATCH /organizations/:id/google-sync" may:"owner directory-sync:set-up" doc:"Select the Google groups and users to provision" is:"asks-others refuses=403|409" more:"A run follows at once. Once the sync has started, the caller needs directory-sync:write."`
 	DeleteGoogleSync   Operation[None, None]                         `call:"DELETE /organizations/:id/google-sync" may:"owner directory-sync:write" doc:"Disconnect Google Workspace" more:"Users and groups stay as they are. The consent is revoked at Google, if Google can be reached."`
 	ListGoogleGroups   Operation[None, GoogleGroups]                 `call:"GET /organizations/:id/google-sync/groups" may:"owner directory-sync:set-up" doc:"List the groups at Google" is:"asks-others refuses=403|409"`
-	ListGoogleFindings Operation[None, GoogleFindings]               `call:"GET /organizations/:id/google-sync/findings" may:"owner directory-sync:read" doc:"List the findings of the last run, with the addresses of their Google accounts" is:"asks-others refuses=403|409" more:"The addresses are read from Google, because a report stores none. The list includes the accounts that have no user."`
+	ListGoogleFindings Operation[None, GoogleFindings]               `call:"GET /organizations/:id/google-sync/findings" may:"owner directory-sync:read" doc:"List the findings of the last run, with the addresses of their Google accounts" is:"asks-others refuses=403|409" more:"The addresses are read from Google, because a report stores none. The list includes the accounts that have no user, and every match of a first plan."`
 	RunGoogleSync      Operation[None, GoogleSync]                   `call:"POST /organizations/:id/google-sync/run" may:"owner directory-sync:set-up" doc:"Read Google's directory now" is:"refuses=403|409" more:"The response does not wait for the run. The run also repeats the changes that were rejected earlier."`
 	ApproveGooglePlan  Operation[GoogleApproval, GoogleSync]         `call:"POST /organizations/:id/google-sync/approve" may:"owner directory-sync:write" doc:"Approve the changes that wait for an owner" is:"refuses=403|409" more:"Google is read again. The approval covers the removals and the matches by address that the plan had, and no later ones."`
 	ReadmitGoogleUser  Operation[GoogleReadmission, GoogleSync]      `call:"POST /organizations/:id/google-sync/readmit" may:"owner directory-sync:write" doc:"Let the sync bring back a user whom an owner has removed" is:"asks-others refuses=403|409" more:"The caller must be allowed to change owners, because the user may have been one."`
@@ -75,7 +75,8 @@ type GoogleFinding struct {
 
 // GoogleFindings is the list of the last run's findings.
 type GoogleFindings struct {
-	Findings []GoogleFinding `json:"findings"`
+	Findings   []GoogleFinding `json:"findings"`
+	Incomplete bool            `json:"incomplete,omitempty" doc:"Whether Google could not be read. The list then lacks the accounts' addresses, and the accounts that have no user."`
 }
 
 // GoogleFindingItem is a user, or an account or group at Google.

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/google"
 	"domicile/oidc/match"
 )
 
@@ -16,36 +17,49 @@ func (s *Service) listFindings(ctx context.Context, call api.Call, _ api.None) (
 	if err != nil {
 		return api.GoogleFindings{}, err
 	}
-	addresses := make(map[directory.Hash]string)
-	for _, found := range now.sync.Report.Findings {
-		for _, subject := range found.Subjects {
-			if subject.Account != noSubject.Account {
-				addresses[subject.Account] = ""
-			}
-		}
+	hasAccounts := slices.ContainsFunc(now.sync.Report.Findings[:], func(found directory.GoogleFindings) bool {
+		return slices.ContainsFunc(found.Subjects, func(subject directory.GoogleSubject) bool { return subject.Account != noSubject.Account })
+	})
+	if !hasAccounts || !api.Do.ListUsers.Allows(call.Caller) {
+		return api.GoogleFindings{Findings: now.describeFindings(call, nil)}, nil
 	}
-	if len(addresses) > 0 && api.Do.ListUsers.Allows(call.Caller) {
-		if err := s.fetchAddresses(ctx, now, addresses); err != nil {
-			return api.GoogleFindings{}, explainGoogleError(err)
-		}
+	accounts, err := s.fetchAccounts(ctx, now)
+	if err != nil {
+		return api.GoogleFindings{Findings: now.describeFindings(call, nil), Incomplete: true}, nil
 	}
-	return api.GoogleFindings{Findings: now.describeFindings(call, addresses)}, nil
+	addresses := make(map[directory.Hash]string, len(accounts))
+	for _, account := range accounts {
+		addresses[now.subjectOf(account.ID).Account] = account.PrimaryEmail
+	}
+	return api.GoogleFindings{Findings: now.withAllMatches(accounts, s.now()).describeFindings(call, addresses)}, nil
 }
 
-// fetchAddresses sets the address of each account whose key is in the map.
-func (s *Service) fetchAddresses(ctx context.Context, now snapshot, addresses map[directory.Hash]string) error {
+func (s *Service) fetchAccounts(ctx context.Context, now snapshot) ([]*google.User, error) {
 	client, err := s.openClient(now.o, now.sync)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	accounts, err := client.Users(ctx, now.sync.Customer)
-	for _, account := range accounts {
-		key := now.subjectOf(account.ID).Account
-		if _, isWanted := addresses[key]; isWanted {
-			addresses[key] = account.PrimaryEmail
+	return client.Users(ctx, now.sync.Customer)
+}
+
+// withAllMatches returns a snapshot whose report lists every match that an approval would bind. The stored report lists only some.
+func (s snapshot) withAllMatches(accounts []*google.User, at directory.Time) snapshot {
+	if found := s.sync.Report.Findings[directory.FoundMatched]; s.sync.Started || int(found.Count) == len(found.IDs) {
+		return s
+	}
+	p, all := newPlanner(s, newReading(indexAccounts(accounts)), at), directory.GoogleFindings{}
+	var users []directory.ResourceID
+	for _, id := range p.matches {
+		if p.wasHeld[matchKey(id, p.users[id])] {
+			users = append(users, p.users[id].ID)
 		}
 	}
-	return err
+	for _, user := range p.putOwnersFirst(users) {
+		all.Count, all.IDs, all.Subjects = all.Count+1, append(all.IDs, string(user)), append(all.Subjects, s.subjectOf(p.idOf[user]))
+	}
+	s.sync = new(*s.sync)
+	s.sync.Report.Findings[directory.FoundMatched] = all
+	return s
 }
 
 // describeFindings names what the last run has found. The addresses of accounts, by key, may be nil.

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/google"
+	"domicile/oidc/match"
 )
 
 // pairing says whose account each one is. All keys of the type string are Google's IDs.
@@ -63,27 +64,8 @@ func (p *pairing) isOwnAccount(id string) bool {
 	if account := p.accounts[id]; account != nil {
 		return !account.IsGuestUser
 	}
-	return p.absent[id] || p.o.IsManagedGoogleID(id) || p.openQuestionAbout(id) != nil
-}
-
-// openQuestionAbout returns the question that a run has asked about an account, or nil if there is none or it is answered.
-func (p *pairing) openQuestionAbout(id string) *directory.Hold {
-	if hold := p.holds[id]; hold != nil && hold.Cause == directory.HoldGoogleAccount && !hold.Declined {
-		return hold
-	}
-	return nil
-}
-
-// askedUsersOf returns the existing candidates of an account's open question, which a rename at Google does not answer.
-func (p *pairing) askedUsersOf(id string) (users []*directory.User) {
-	if hold := p.openQuestionAbout(id); hold != nil {
-		for _, candidate := range hold.Candidates {
-			if user, ok := p.o.User(candidate); ok {
-				users = append(users, user)
-			}
-		}
-	}
-	return users
+	hold := p.holds[id]
+	return p.absent[id] || p.o.IsManagedGoogleID(id) || hold != nil && hold.Cause == directory.HoldGoogleAccount && !hold.Declined
 }
 
 // googleIDsOf returns the IDs of the accounts that a user may belong to.
@@ -135,7 +117,21 @@ func (p *pairing) holdersOf(account *google.User) (holders []*directory.User) {
 	return holders
 }
 
-// unboundUsersOf returns the users without a binding who have, or had, an account's ID or address, unless an owner has ruled them out.
+// askedUsersOf returns the existing candidates of the open question about an account. They stay candidates until it is answered,
+// because a leaver's account is often renamed.
+func (p *pairing) askedUsersOf(id string) (users []*directory.User) {
+	if hold := p.holds[id]; hold != nil && p.users[id] == nil && match.IsOpen(p.view, p.o, hold) {
+		for _, candidate := range hold.Candidates {
+			if user, ok := p.o.User(candidate); ok {
+				users = append(users, user)
+			}
+		}
+	}
+	return users
+}
+
+// unboundUsersOf returns the users without a binding who have an account's ID or address, or are in its question, unless an owner has
+// ruled them out.
 func (p *pairing) unboundUsersOf(account *google.User) (users []*directory.User) {
 	for _, user := range slices.Concat(p.known[account.ID], p.holdersOf(account), p.askedUsersOf(account.ID)) {
 		isUnbound := p.idOf[user.ID] == "" && user.Source != directory.SourceRoot

@@ -71,11 +71,7 @@ func (p *planner) planBindings() {
 func (p *planner) planQuestions() {
 	isAsked := make(map[string]bool)
 	for _, account := range p.unboundAccounts() {
-		users := p.candidatesOf(account)
-		isRelevant := account.IsActive() && p.isSelected(account.ID) || slices.ContainsFunc(users, p.hasAccess)
-		// A deactivated duplicate keeps the account out, although the person may go on with the active user who has its ID.
-		isInUse := slices.ContainsFunc(p.known[account.ID], p.hasAccess)
-		if len(users) > 0 && isRelevant && (isInUse || !p.isKeptOut(account)) {
+		if users := p.candidatesOf(account); p.needsAnswer(account, users) {
 			p.findings.add(directory.FoundConflict, string(users[0].ID), p.subjectOf(account.ID))
 			p.ask(account, users)
 			isAsked[account.ID] = true
@@ -92,23 +88,21 @@ func (p *planner) planQuestions() {
 	}
 }
 
+// needsAnswer reports whether the answer about an account could give it a user, or let a run end a candidate's access.
+func (p *planner) needsAnswer(account *google.User, candidates []*directory.User) bool {
+	mayGetUser := account.IsActive() && p.isSelected(account.ID) && len(candidates) > 0 && !p.isKeptOut(account)
+	return mayGetUser || slices.ContainsFunc(candidates, p.hasAccess)
+}
+
 // isStillNeeded keeps an answer until its account has a user. It also keeps the question about an account that is missing, because
 // nothing else would show that its person may have left.
 func (p *planner) isStillNeeded(hold *directory.Hold) bool {
 	if hold.Declined {
 		return p.users[hold.Subject] == nil && !p.absent[hold.Subject]
 	}
-	return p.accounts[hold.Subject] == nil && len(p.waitingUsersOf(hold)) > 0
-}
-
-// waitingUsersOf returns the candidates of an open question who have access and no binding.
-func (p *planner) waitingUsersOf(hold *directory.Hold) (users []*directory.User) {
-	for _, id := range hold.Candidates {
-		if user, ok := p.o.User(id); ok && !hold.Declined && p.idOf[id] == "" && p.hasAccess(user) {
-			users = append(users, user)
-		}
-	}
-	return users
+	return p.accounts[hold.Subject] == nil && slices.ContainsFunc(p.askedUsersOf(hold.Subject), func(user *directory.User) bool {
+		return p.idOf[user.ID] == "" && p.hasAccess(user)
+	})
 }
 
 // ask leaves the open question of a sign-in as it is, because its answer binds the account too.
@@ -171,11 +165,7 @@ func (p *planner) findUnboundUsers() {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(p.absent)) {
-		users := slices.Clone(p.known[id])
-		if hold := p.holds[id]; hold != nil && hold.Cause == directory.HoldGoogleAccount {
-			users = append(users, p.waitingUsersOf(hold)...)
-		}
-		for _, user := range users {
+		for _, user := range slices.Concat(p.known[id], p.askedUsersOf(id)) {
 			if p.idOf[user.ID] == "" && p.hasAccess(user) && !p.isDeclined(id, user) {
 				isKnown[user.ID] = true
 				p.findings.add(directory.FoundSuspended, string(user.ID), p.subjectOf(id))

@@ -107,12 +107,16 @@ func (p *planner) hold(removals []step) (held, rest []step) {
 }
 
 // chooseByThresholds returns the test for the removals that wait because there are too many: none, only those that wait already,
-// or all.
+// or all. Those that wait are judged again only once most of them are undone, so that an unrelated change cannot release them.
 func (p *planner) chooseByThresholds(removals []step) removalTest {
-	if !p.isTooMuch(removals) {
+	earlier, later := split(removals, p.wasWaiting)
+	var remaining uint32
+	for _, s := range earlier {
+		remaining += s.count()
+	}
+	if 2*int(remaining) <= len(p.wasHeld) && !p.isTooMuch(removals) {
 		return func(*step, string) bool { return false }
 	}
-	_, later := split(removals, p.wasWaiting)
 	if len(p.wasHeld) < directory.MaxGoogleHeld && !p.isTooMuch(later) {
 		return p.wasWaiting
 	}
@@ -173,9 +177,20 @@ func (p *planner) name(removals []step) {
 	for _, user := range p.putOwnersFirst(matched) {
 		p.findings.add(directory.FoundMatched, string(user), p.subjectOf(p.idOf[user]))
 	}
-	for _, user := range p.putOwnersFirst(p.findLosingUsers(removals)) {
+	for _, user := range p.putOwnersFirst(slices.Concat(p.findLosingUsers(removals), slices.DeleteFunc(matched, p.lacksSignInGroups))) {
 		p.findings.add(directory.FoundLosingAccess, string(user), noSubject)
 	}
+}
+
+// lacksSignInGroups is false for a user who loses groups when a run takes them over.
+func (p *planner) lacksSignInGroups(id directory.ResourceID) bool {
+	user, _ := p.o.User(id)
+	for connection := range p.o.Connections() {
+		if len(p.o.SignInGroupsOf(connection.ID, user.Number)) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (p *planner) waitingMatches() []string {

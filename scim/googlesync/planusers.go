@@ -143,14 +143,14 @@ func (p *planner) rememberExclusion(account *google.User) {
 
 // mayCreate reports whether no user could be meant by an account, and its address is free. Otherwise there is a finding.
 func (p *planner) mayCreate(account *google.User) bool {
+	if p.needsAnswer(account, p.candidatesOf(account)) {
+		return false
+	}
 	if p.isKeptOut(account) {
 		byID, byAddress := p.deletedUsersOf(account)
 		removed := cmp.Or(cmp.Or(slices.Concat(p.unboundUsersOf(account), byID, byAddress)...), new(directory.User))
 		p.findings.add(directory.FoundKeptOut, string(removed.ID), p.subjectOf(account.ID))
 		return false
-	}
-	if len(p.candidatesOf(account)) > 0 {
-		return false // See planQuestions.
 	}
 	for _, holder := range p.holdersOf(account) {
 		if !p.freed[holder.ID] && (!p.givesWay(holder, account) || p.isDeclined(account.ID, holder)) {

@@ -197,7 +197,9 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		}
 	}
 	for hold := range r.o.Holds() {
-		if hold.Cause == directory.HoldGoogleAccount && r.accounts[hold.Subject] == nil && !isManaged[hold.Subject] {
+		// Anybody can cause a held sign-in, and Google does not know another customer's account either.
+		isOwn := hold.Cause == directory.HoldGoogleAccount || hold.Issuer == directory.GoogleIssuer && domains()[directory.EmailDomain(hold.Address)]
+		if isOwn && r.accounts[hold.Subject] == nil && !isManaged[hold.Subject] {
 			isManaged[hold.Subject] = false
 		}
 	}
