@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"testing"
-	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -64,20 +63,5 @@ func TestGoogleBinding_endsWithADisconnection(t *testing.T) {
 	}
 	if _, isBound := before.GoogleBinding("1001"); !isBound {
 		t.Error("an earlier view has lost the binding")
-	}
-}
-
-func TestGoogleRemovals_countForADayInABoundedList(t *testing.T) {
-	const minute = directory.Time(time.Minute / time.Microsecond)
-	var sync directory.GoogleSync
-	now := directory.Time(0)
-	for ; now < 48*60*minute; now += minute {
-		sync.Removals = sync.WithRemovals(now, 1)
-	}
-	if got := sync.RecentRemovals(now); got < 24*60-1 || got > 24*60+10 || len(sync.Removals) > 146 {
-		t.Errorf("%d recent removals in %d entries", got, len(sync.Removals))
-	}
-	if got := sync.RecentRemovals(now + directory.GoogleRemovalWindow); got != 0 {
-		t.Errorf("%d removals still count after a day", got)
 	}
 }

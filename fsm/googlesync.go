@@ -135,8 +135,9 @@ func beginGoogleRun(tx *txn, o *state.Organization, b *command.BeginGoogleRun) (
 		bindGoogleAccount(o, binding.Account, binding.User, directory.HoldSettled)
 	}
 	tx.updateGoogleQuestions(o, b)
-	if b.Removed > 0 {
-		next.Removals = next.WithRemovals(tx.now, b.Removed)
+	next.Removals = next.RecentRemovals(tx.now, b.Removed)
+	for _, user := range b.Removed {
+		next.Removals = append(next.Removals, directory.GoogleRemoval{User: user, At: tx.now})
 	}
 	for _, mark := range b.Marks {
 		account := o.GoogleAccountByKey(mark.Key)

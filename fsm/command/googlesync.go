@@ -53,9 +53,9 @@ type BeginGoogleRun struct {
 	Marks         []GoogleMark
 
 	Bindings  []directory.GoogleBinding
-	Questions []HoldSignIn // each with the cause directory.HoldGoogleAccount
-	Settled   []string     // the IDs of the questions that no longer arise
-	Removed   uint32       // the users from whom the run is about to take access without an approval
+	Questions []HoldSignIn       // each with the cause directory.HoldGoogleAccount
+	Settled   []string           // the IDs of the questions that no longer arise
+	Removed   []directory.Number // the users from whom the run is about to take access without an approval, sorted
 }
 
 // GoogleMark records that a run manages a user or group; see directory.GoogleAccount.
@@ -79,7 +79,7 @@ func (b *BeginGoogleRun) fields(f wire.Fields) {
 		wire.List(f, &b.Bindings, record.GoogleBinding)
 		wire.List(f, &b.Questions, func(f wire.Fields, question *HoldSignIn) { question.fields(f) })
 		wire.TextList(f, &b.Settled)
-		wire.Uint(f, &b.Removed)
+		wire.UintList(f, &b.Removed)
 	})
 }
 

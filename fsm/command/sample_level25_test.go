@@ -56,7 +56,7 @@ var level25Samples = []command.Payload{
 		Connection: "google", ClientID: "client", Customer: "C01", Token: []byte("sealed token"), Administrator: "ada@acme.example", Expires: 8,
 	}},
 	&command.SelectGoogle{GoogleSelection: directory.GoogleSelection{Patterns: []string{"app-*"}}},
-	&command.BeginGoogleRun{Run: "run", Settled: []string{"settled"}, Removed: 3, Questions: []command.HoldSignIn{{
+	&command.BeginGoogleRun{Run: "run", Settled: []string{"settled"}, Removed: []directory.Number{1, 3}, Questions: []command.HoldSignIn{{
 		HeldAccount: sampleHeldAccount("1001"), ConnectionVersion: 4, Cause: directory.HoldGoogleAccount,
 		Candidates: []directory.ResourceID{"leaver"},
 	}}},
@@ -65,7 +65,7 @@ var level25Samples = []command.Payload{
 	&command.BeginGoogleRun{Run: "run", Bindings: []directory.GoogleBinding{{Account: "1001", User: "leaver"}}},
 	&command.ReportGoogleRun{GoogleReport: directory.GoogleReport{
 		Plan: "plan", Held: []byte("held key"), Error: directory.GoogleError{Status: 403, Reason: "forbidden"}, Administrator: "leaver",
-		Root: directory.GoogleRoot{Address: directory.Hash{1}, Account: directory.Hash{2}},
+		IsMassRemoval: true, Root: directory.GoogleRoot{Address: directory.Hash{1}, Account: directory.Hash{2}},
 		Findings: [directory.NumGoogleFindings]directory.GoogleFindings{
 			directory.FoundDeletedGroup: {Count: 1, IDs: []string{"g2"}, Subjects: []directory.GoogleSubject{{GroupName: "Sales"}}},
 			directory.FoundMatched:      {Count: 1, IDs: []string{"leaver"}, Subjects: []directory.GoogleSubject{{Account: sampleHash(5)}}},

@@ -15,6 +15,7 @@ type GoogleReport struct {
 
 	// Held has a GoogleHeldKey for each removal and each match by address that the plan consists of, up to MaxGoogleHeld.
 	Held          []byte
+	IsMassRemoval bool        // the removals wait because there are too many, and not only because of an owner
 	Error         GoogleError // what Google responded, if that is the cause of Failure
 	Administrator ResourceID  // the user of whoever consented, if a run has found one
 	Root          GoogleRoot
@@ -38,7 +39,8 @@ type GoogleError struct {
 
 // WithoutLevel25 returns the report without what earlier levels cannot store.
 func (r GoogleReport) WithoutLevel25() GoogleReport {
-	r.Held, r.Error, r.Administrator, r.Root, r.Findings[FoundMatched] = nil, GoogleError{}, "", GoogleRoot{}, GoogleFindings{}
+	r.Held, r.IsMassRemoval, r.Findings[FoundMatched] = nil, false, GoogleFindings{}
+	r.Error, r.Administrator, r.Root = GoogleError{}, "", GoogleRoot{}
 	for kind, found := range r.Findings {
 		ids := slices.DeleteFunc(slices.Clone(found.IDs), func(id string) bool { return id == "" })
 		r.Findings[kind] = GoogleFindings{Count: found.Count, IDs: ids}

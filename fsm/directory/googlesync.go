@@ -1,6 +1,10 @@
 package directory
 
-import "domicile/internal/seal"
+import (
+	"slices"
+
+	"domicile/internal/seal"
+)
 
 const (
 	// GoogleIssuer is the issuer of every Google account.
@@ -32,40 +36,26 @@ type GoogleSync struct {
 
 	Report       GoogleReport
 	LastRun      Time
-	FailingSince Time             // the first of the runs that have failed in a row, or 0
-	Notified     GoogleProblems   // the current problems about which an email was sent
-	Removals     []GoogleRemovals // oldest first
+	FailingSince Time            // the first of the runs that have failed in a row, or 0
+	Notified     GoogleProblems  // the current problems about which an email was sent
+	Removals     []GoogleRemoval // oldest first; at most one for each user
 
 	Created Time
 	Version uint64 // changes with everything that outdates a run in progress
 }
 
-// GoogleRemovals counts the users from whom runs have taken access without an approval.
-type GoogleRemovals struct {
-	At    Time
-	Users uint32
+// GoogleRemoval records that a run has taken access from a user without an approval.
+type GoogleRemoval struct {
+	User Number
+	At   Time
 }
 
-// RecentRemovals returns the number of users who have lost access without an approval within GoogleRemovalWindow.
-func (s *GoogleSync) RecentRemovals(now Time) (users int) {
-	for _, r := range s.Removals {
-		if now < r.At+GoogleRemovalWindow {
-			users += int(r.Users)
-		}
-	}
-	return users
-}
-
-// WithRemovals returns the recent removals and a further one. Those of the same ten minutes share an entry, which bounds the list.
-func (s *GoogleSync) WithRemovals(now Time, users uint32) (recent []GoogleRemovals) {
-	for _, r := range s.Removals {
-		if r.At/(10*minute) == now/(10*minute) {
-			users += r.Users
-		} else if now < r.At+GoogleRemovalWindow {
-			recent = append(recent, r)
-		}
-	}
-	return append(recent, GoogleRemovals{At: now, Users: users})
+// RecentRemovals returns the removals within GoogleRemovalWindow, apart from those of the given users, who must be sorted.
+func (s *GoogleSync) RecentRemovals(now Time, except []Number) []GoogleRemoval {
+	return slices.DeleteFunc(slices.Clone(s.Removals), func(r GoogleRemoval) bool {
+		_, isExcepted := slices.BinarySearch(except, r.User)
+		return isExcepted || now >= r.At+GoogleRemovalWindow
+	})
 }
 
 // GoogleConsent is a Google administrator's permission to read the directory.

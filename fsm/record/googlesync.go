@@ -20,9 +20,9 @@ func GoogleSync(f wire.Fields, s *directory.GoogleSync) {
 	wire.Int(f, &s.Created)
 	wire.Uint(f, &s.Version)
 	f.Later(wire.Level25, func(f wire.Fields) {
-		wire.List(f, &s.Removals, func(f wire.Fields, r *directory.GoogleRemovals) {
+		wire.List(f, &s.Removals, func(f wire.Fields, r *directory.GoogleRemoval) {
 			wire.Int(f, &r.At)
-			wire.Uint(f, &r.Users)
+			wire.Uint(f, &r.User)
 		})
 	})
 }
@@ -74,6 +74,7 @@ func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 				})
 			}
 			wire.Blob(f, &r.Held)
+			f.Bool(&r.IsMassRemoval)
 			wire.Uint(f, &r.Error.Status)
 			wire.Text(f, &r.Error.Reason)
 			wire.Text(f, &r.Administrator)

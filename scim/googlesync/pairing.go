@@ -120,7 +120,7 @@ func (p *pairing) holdersOf(account *google.User) (holders []*directory.User) {
 // askedUsersOf returns the existing candidates of the open question about an account. They stay candidates until it is answered,
 // because a leaver's account is often renamed.
 func (p *pairing) askedUsersOf(id string) (users []*directory.User) {
-	if hold := p.holds[id]; hold != nil && p.users[id] == nil && match.IsOpen(p.view, p.o, hold) {
+	if hold := p.holds[id]; hold != nil && !hold.Declined && p.users[id] == nil && (p.absent[id] || match.IsOpen(p.view, p.o, hold)) {
 		for _, candidate := range hold.Candidates {
 			if user, ok := p.o.User(candidate); ok {
 				users = append(users, user)

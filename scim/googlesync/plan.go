@@ -30,14 +30,15 @@ type plan struct {
 	settled   []string // the IDs of the questions that no longer arise
 
 	steps      []step
-	unapproved int                        // the users from whom the steps take access without an approval
+	unapproved []directory.Number         // the users from whom the steps take access without an approval
 	bound      map[string]*directory.User // by Google's ID
 
-	id       string // empty unless changes wait for an owner
-	held     []byte // see directory.GoogleReport.Held
-	waiting  directory.GoogleChanges
-	findings *tally
-	root     directory.GoogleRoot
+	id            string // empty unless changes wait for an owner
+	held          []byte // see directory.GoogleReport.Held
+	isMassRemoval bool
+	waiting       directory.GoogleChanges
+	findings      *tally
+	root          directory.GoogleRoot
 }
 
 // planner compares an organization with a reading. It has no side effects.

@@ -98,23 +98,26 @@ func (p *planner) hold(removals []step) (held, rest []step) {
 		return nil, removals
 	}
 	_, unapproved := split(open, waits)
-	p.unapproved = len(p.findLosingUsers(unapproved))
+	p.unapproved = p.numbersOf(p.findLosingUsers(unapproved))
 	if len(held) == 0 || p.identify(held) == p.sync.Approved {
 		return nil, removals
 	}
+	tooMany, _ := split(held, isTooMany)
+	p.isMassRemoval = len(tooMany) > 0
 	p.name(held)
 	return held, rest
 }
 
 // chooseByThresholds returns the test for the removals that wait because there are too many: none, only those that wait already,
-// or all. Those that wait are judged again only once most of them are undone, so that an unrelated change cannot release them.
+// or all. A mass removal is judged again only once half of it is undone, so that an unrelated change cannot release it.
 func (p *planner) chooseByThresholds(removals []step) removalTest {
 	earlier, later := split(removals, p.wasWaiting)
 	var remaining uint32
 	for _, s := range earlier {
 		remaining += s.count()
 	}
-	if 2*int(remaining) <= len(p.wasHeld) && !p.isTooMuch(removals) {
+	isStillWaiting := p.sync.Report.IsMassRemoval && 2*int(remaining) > len(p.wasHeld)
+	if !isStillWaiting && !p.isTooMuch(removals) {
 		return func(*step, string) bool { return false }
 	}
 	if len(p.wasHeld) < directory.MaxGoogleHeld && !p.isTooMuch(later) {
@@ -142,11 +145,22 @@ func (p *planner) isTooMuch(removals []step) bool {
 		}
 	}
 	losesEverybody := remaining == 0 && slices.ContainsFunc(removals, p.deselectsUser)
-	losing := len(p.findLosingUsers(removals))
+	users := p.numbersOf(p.findLosingUsers(removals))
+	losing := len(users)
 	if losing > 0 { // Deleting inactive users or empty groups does not wait for earlier removals.
-		losing += p.sync.RecentRemovals(p.now)
+		losing += len(p.sync.RecentRemovals(p.now, users))
 	}
 	return losesEverybody || guard.IsExceeded(losing+len(p.doubted), active)
+}
+
+// numbersOf returns the numbers of existing users, sorted.
+func (p *planner) numbersOf(ids []directory.ResourceID) (numbers []directory.Number) {
+	for _, id := range ids {
+		user, _ := p.o.User(id)
+		numbers = append(numbers, user.Number)
+	}
+	slices.Sort(numbers)
+	return numbers
 }
 
 func (p *planner) deselectsUser(s step) bool {

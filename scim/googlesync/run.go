@@ -163,8 +163,10 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	}
 	r.hasAdopted = false
 	p := newPlanner(r.snapshot, read, r.now()).planAll()
-	r.report.Plan, r.report.Held, r.report.Waiting, r.report.Rejected, r.findings = p.id, p.held, p.waiting, nil, p.findings
-	r.report.Root = p.root
+	r.report.Plan, r.report.Waiting, r.report.Rejected, r.report.Root, r.findings = p.id, p.waiting, nil, p.root, p.findings
+	if p.id != "" || !read.isPartial() { // The removals that wait may be in the part that was not read.
+		r.report.Held, r.report.IsMassRemoval = p.held, p.isMassRemoval
+	}
 	if read.isPartial() {
 		r.markPartial(read.firstError)
 	}
@@ -199,8 +201,8 @@ func (r *run) begin(ctx context.Context, p *plan) (err error) {
 	for batch := range slices.Chunk(p.questions, questionsPerCommand) {
 		commands = append(commands, &command.BeginGoogleRun{Questions: batch})
 	}
-	if p.unapproved > 0 && r.canStoreBindings() {
-		commands = append(commands, &command.BeginGoogleRun{Removed: uint32(p.unapproved)})
+	if len(p.unapproved) > 0 && r.canStoreBindings() {
+		commands = append(commands, &command.BeginGoogleRun{Removed: p.unapproved})
 	}
 	if len(commands) == 0 && !r.hasBegun {
 		commands = append(commands, new(command.BeginGoogleRun))

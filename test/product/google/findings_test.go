@@ -60,6 +60,8 @@ func TestFindings_reportTheSuspendedAccountOfTheRootUser(t *testing.T) {
 	}{
 		"suspended":                {suspend, true, true},
 		"archived":                 {func(u *googletest.User) { u.Archived = true }, true, true},
+		"deleted":                  {remove, true, true},
+		"renamed and suspended":    {func(u *googletest.User) { u.Suspended, u.Email = true, address("root.left") }, true, true},
 		"outside the selection":    {suspend, true, false},
 		"before the first sign-in": {suspend, false, true},
 		"with capitals at Google":  {func(u *googletest.User) { u.Suspended, u.Email = true, "Root@acme.example" }, true, true},

@@ -263,3 +263,50 @@ func TestFirstPlan_keepsTheNextHolderOfAnAddressFromAMatchedUser(t *testing.T) {
 	w.wantSignIn("ann.lee", "user-ann")
 	w.wantSignIn("ann", w.user("next").ID)
 }
+
+func TestFirstPlan_listsEveryMatchOnRequest(t *testing.T) {
+	w := newWorkspace(t)
+	w.addNamesakes(numbered(150)...)
+	w.wantFinding(w.plan(true), "matched_by_address", 150)
+	if items := w.namedFindings("matched_by_address"); len(items) != 150 || items[149].Account != items[149].Name {
+		t.Errorf("%d matches are listed", len(items))
+	}
+	w.failAt("users.list", googletest.Down)
+	found := regiontest.MustRunAsOwner(w.Tenant, do.ListGoogleFindings, api.None{}, "")
+	if items := itemsOf(found.Findings, "matched_by_address"); !found.Incomplete || len(items) != directory.MaxGoogleFindings {
+		t.Errorf("without Google, %d matches are listed, and incomplete is %t", len(items), found.Incomplete)
+	}
+}
+
+func TestFirstPlan_showsWhoLosesGroupsFromSignIns(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.Propose(&command.DeleteConnection{ID: w.Connection})
+	other := &regiontest.Tenant{Env: w.Env, ID: w.ID, Slug: "acme", Connection: "okta"}
+	other.Settings = directory.ConnectionSettings{AuthMethod: directory.AuthBasic, JustInTime: true, Groups: directory.GroupClaim{Name: "groups"}}
+	other.StartProvider()
+	other.PutConnection(true)
+	for name, groups := range map[string][]any{"ann": {"Sales"}, "bob": {}} {
+		other.AddIdPUser("00u-"+name, address(name), map[string]any{"groups": groups})
+		w.SignIn(w.NewBrowser(), address(name))
+	}
+	other.PutConnection(false)
+	w.PutGoogleConnection("client-acme", "client secret")
+	sync := w.plan(true)
+	w.wantFinding(sync, "matched_by_address", 2)
+	w.wantFinding(sync, "loses_access", 1, address("ann"))
+}
+
+func TestFirstPlan_asksAboutAnActiveUserAtADeletedUsersAddress(t *testing.T) {
+	w := newWorkspace(t, "ann")
+	w.addDuplicate("earlier", "00u1", address("ann"))
+	w.Propose(&command.DeleteUser{ID: userID("earlier")})
+	w.addUser(directory.SourceSCIM, "ann", "00u2")
+	w.wantFinding(w.plan(true), "kept_out", 0)
+	w.Approve()
+	w.wantQuestions("ann")
+	w.answerAbout("ann", samePersonAs("ann"))
+	w.Sync()
+	w.change(remove, "ann")
+	w.Sync()
+	w.wantActive(false, "ann")
+}

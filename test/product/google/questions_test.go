@@ -216,3 +216,18 @@ func TestQuestions_aboveTheLimitFollowOnceOthersAreAnswered(t *testing.T) {
 	w.wantBound(names...)
 	w.wantActive(false, last)
 }
+
+func TestQuestions_ofASignInReportAnAccountThatIsDeleted(t *testing.T) {
+	w := newWorkspace(t, "bob")
+	w.Start(true)
+	w.addUser(directory.SourceJIT, "ann", "00u1")
+	w.hire("ann")
+	w.Sync()
+	hold, _ := w.State().HoldOf(w.Connection, id("ann"))
+	connection, _ := w.State().Connection(w.Connection)
+	w.Propose(&command.HoldSignIn{
+		HeldAccount: hold.HeldAccount, ConnectionVersion: connection.Version, Cause: directory.HoldOtherConnection, Candidates: hold.Candidates,
+	})
+	w.change(remove, "ann")
+	w.wantFinding(w.Sync(), "suspended_has_access", 1, address("ann"))
+}

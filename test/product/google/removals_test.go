@@ -136,7 +136,6 @@ func TestRemovals_keepWaitingThroughFailedRuns(t *testing.T) {
 				w.Sync()
 				w.wantLargeRemoval(false)
 				w.Customer.SetFault(nil)
-				w.Sync()
 				w.change(remove, "cy")
 				w.wantOutcome(w.Sync(), "none", "removals_held")
 				w.wantLargeRemoval(false)
@@ -181,6 +180,44 @@ func TestRemovals_ofTheLastDayCountTowardTheThresholds(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestRemovals_countOnceForSomebodyWhoLeavesInTwoSteps(t *testing.T) {
+	names := numbered(40)
+	w := newWorkspace(t, names...)
+	w.putGroup("eng", names...)
+	w.Start(true, id("eng"))
+	w.putGroup("eng", names[6:]...)
+	w.Sync()
+	w.change(remove, names[:6]...)
+	w.wantOutcome(w.Sync(), "none")
+	w.wantState("inactive", names[:6]...)
+}
+
+func TestRemovals_areNotReleasedByUnrelatedChanges(t *testing.T) {
+	names := numbered(41)
+	w := newWorkspace(t, names...)
+	w.putGroup("project", names[:12]...)
+	w.putGroup("rest", names[12:]...)
+	w.Start(false, id("project"), id("rest"))
+	w.Customer.DeleteGroup(id("project"))
+	w.Sync()
+	w.change(suspend, names[:3]...)
+	w.Sync()
+	w.wantOutcome(w.Sync(), "none", "removals_held")
+	w.wantState("active", names[3:12]...)
+}
+
+func TestRemovals_ofEveryUserAreNotReleasedByANewHire(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob", "cy")
+	w.putGroup("staff", "ann", "bob")
+	w.Start(false, id("staff"))
+	w.putGroup("staff")
+	w.Sync()
+	w.putGroup("staff", "cy")
+	w.Sync()
+	w.wantOutcome(w.Sync(), "none", "removals_held")
+	w.wantState("active", "ann", "bob", "cy")
 }
 
 func TestRemovals_inSmallPartsDoNotPassBesideOneThatWaits(t *testing.T) {
