@@ -81,6 +81,9 @@ func newGoogleFindingsTable(list *api.GoogleFindings) table {
 		}
 		if more := finding.Count - len(finding.Items); more > 0 {
 			repair := googleRepairs[finding.Kind]
+			if list.Incomplete {
+				repair = "Google could not be read; try again to see more names"
+			}
 			t.rows = append(t.rows, []string{finding.Kind, fmt.Sprintf("(%d not listed)", more), "-", "-", orDash(repair)})
 		}
 	}

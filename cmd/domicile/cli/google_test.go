@@ -57,6 +57,10 @@ func TestGoogleFindings_nameEachSubjectAndItsRepair(t *testing.T) {
 	s.ledger.MustApply(s.org, &command.ReportGoogleRun{GoogleReport: report})
 	s.wantGoogleOutput("findings acme", "suspended_has_access ann@acme.example - ann domicile user block", "suspended_has_access rosa@acme.example",
 		"domicile org update --root-email", "suspended_has_access (3 not listed)", "deleted_group Sales - 03fw deselect the group")
+
+	report.Findings[directory.FoundKeptOut].Add("", directory.GoogleSubject{Account: directory.GoogleKey(s.org, "sam")})
+	s.ledger.MustApply(s.org, &command.ReportGoogleRun{GoogleReport: report})
+	s.wantGoogleOutput("findings acme", "kept_out (1 not listed) - - Google could not be read")
 }
 
 func TestGoogleFindings_haveARepairForEveryKind(t *testing.T) {

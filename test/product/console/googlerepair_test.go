@@ -99,6 +99,20 @@ func TestGooglePlan_bindsMatchesAndDeactivatesOnlySelectedUsers(t *testing.T) {
 	}
 }
 
+func TestGooglePlan_listsMoreMatchesThanAReportStores(t *testing.T) {
+	c := newGoogleConsole(t)
+	names := numberedNames("u", directory.MaxGoogleFindings+5)
+	for _, name := range names {
+		c.addUser(name)
+		c.Customer.PutUsers(googletest.User{ID: name, Email: name + "@acme.example"})
+	}
+	c.Connect()
+	c.Sync()
+	c.want(googlePage, append(names, "!Only the first")...)
+	c.Customer.SetFault(func(*googletest.Request) googletest.Fault { return googletest.Down })
+	c.want(googlePage, "Only the first 100 are shown. An approval also covers the others.")
+}
+
 func TestGoogleFindings_suspendedUserCanBeBlocked(t *testing.T) {
 	for name, path := range map[string]string{"page": googlePage, "setup": googlePlanStep} {
 		t.Run(name, func(t *testing.T) {
