@@ -34,6 +34,14 @@ func (t *transition) recordPlan() {
 		ws.shown, ws.approved = googlePlan{}, googlePlan{}
 	}
 	ws.shown.losing = append(ws.shown.losing, t.after.listedAs("loses_access")...)
+	// An approval covers a group's deletion as a whole. The report does not name the members whom its own run has reactivated.
+	if slices.ContainsFunc(t.after.sync.getObjects("waiting"), fieldIs("kind", "delete_group")) {
+		for _, user := range t.before.filterResources("user", isRemoved) {
+			if isActiveAtSource(t.after.findUser(user.id())) && len(t.before.groupsOf(user.id())) > 0 {
+				ws.shown.losing = append(ws.shown.losing, user.id())
+			}
+		}
+	}
 	for _, user := range t.after.listedAs("matched_by_address") {
 		if slices.ContainsFunc(ws.shown.matches, func(b binding) bool { return b.user == user }) {
 			continue
