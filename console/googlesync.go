@@ -128,12 +128,15 @@ func hasGoogleConsent(sync *api.GoogleSync) bool {
 // not repair.
 func (d *googleSyncData) CanConnect() bool {
 	isFutile := !d.HasConsent() && d.Cause != nil && !d.Cause.ConsentHelps
-	return d.May.SetUp && d.Obstacle == nil && !isFutile
+	return d.CanConsent() && !isFutile
 }
+
+// CanConsent also holds where a consent alone repairs nothing, because the owner may have added a connection with a new client.
+func (d *googleSyncData) CanConsent() bool { return d.May.SetUp && d.Obstacle == nil }
 
 // PossibleLeaver returns the administrator whose departure may have ended the consent, or nil if that person has no access.
 func (d *googleSyncData) PossibleLeaver() *api.GoogleAdministrator {
-	if d.HasConsent() || (d.Cause != nil && !d.Cause.MayBeLeaver) {
+	if d.Sync == nil || d.HasConsent() || (d.Sync.Error != nil && !google.Cause(d.Sync.Error.Cause).MayMeanDeparture()) {
 		return nil
 	}
 	if administrator := d.Sync.Administrator; administrator != nil && administrator.Active {

@@ -44,7 +44,6 @@ type googleCause struct {
 	Text, Repair string
 	ConsentHelps bool
 	IsAboutLogin bool // the repair is on the page of single sign-on
-	MayBeLeaver  bool // Google also responds like this once the administrator has left
 }
 
 var googleCauses = map[string]*googleCause{
@@ -53,13 +52,13 @@ var googleCauses = map[string]*googleCause{
 		Repair: "Enable it in the Google Cloud console, under APIs & Services › Library. Then sync again.",
 	},
 	"missing_rights": {
-		Text: "The administrator who consented may not read users and groups.", ConsentHelps: true, MayBeLeaver: true,
+		Text: "The administrator who consented may not read users and groups.", ConsentHelps: true,
 		Repair: "Give them that role again in the Google Admin console, or reconnect as an administrator who has it.",
 	},
 	"consent_revoked": {
 		Text:         "The consent was revoked or has expired, or its administrator’s account is suspended or deleted.",
-		ConsentHelps: true, MayBeLeaver: true,
-		Repair: "Reconnect as a Google administrator.",
+		ConsentHelps: true,
+		Repair:       "Reconnect as a Google administrator.",
 	},
 	"reauthentication": {
 		Text: "Your session policy at Google requires the administrator to sign in again.", ConsentHelps: true,

@@ -21,7 +21,7 @@ type GoogleReport struct {
 	Root          GoogleRoot
 }
 
-// GoogleRoot remembers the account that last had the root user's address, because a leaver's account is often renamed or deleted.
+// GoogleRoot remembers the first account that had the root user's address, because a leaver's account is often renamed or deleted.
 // Both values are a GoogleKey. They are zero if no account has had the address.
 type GoogleRoot struct{ Address, Account Hash }
 

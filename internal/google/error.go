@@ -83,6 +83,9 @@ var causes = map[string]Cause{
 	ReasonNoConsent:         CauseNoConsent,
 }
 
+// MayMeanDeparture reports whether Google also responds like this once the administrator who consented has left.
+func (c Cause) MayMeanDeparture() bool { return c == CauseConsentRevoked || c == CauseMissingRights }
+
 // CauseOf returns the cause of an Error with the given status and reason.
 func CauseOf(status int, reason string) Cause {
 	switch cause, isKnown := causes[reason]; {

@@ -3,6 +3,7 @@ package googlesync
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"slices"
 
 	"domicile/fsm/directory"
@@ -25,6 +26,8 @@ func (s *Service) listFindings(ctx context.Context, call api.Call, _ api.None) (
 	}
 	accounts, err := s.fetchAccounts(ctx, now)
 	if err != nil {
+		s.Logger.With(errorAttrs(toStoredError(err))...).WarnContext(ctx, "cannot read the addresses of findings from Google",
+			slog.String("organization", string(now.sync.Organization)))
 		return api.GoogleFindings{Findings: now.describeFindings(call, nil), Incomplete: true}, nil
 	}
 	addresses := make(map[directory.Hash]string, len(accounts))

@@ -31,29 +31,32 @@ const (
 func (s *Service) LookUp(ctx context.Context, org directory.OrganizationID, account string) bool {
 	readCtx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
+	hasCreated := false
 	for attempt := 0; ; attempt++ {
 		now, err := s.load(ctx, api.Call{Organization: string(org)})
 		if err != nil || !now.mayLookUp(s.now()) {
-			return false
+			return hasCreated
 		}
-		if user := now.o.GoogleUserOf(account); user != nil && user.IsActiveAtSource() {
+		// A run that starts after the creation interrupts the lookup, which then still owes the user their groups.
+		if user := now.o.GoogleUserOf(account); user != nil && user.IsActiveAtSource() && !hasCreated {
 			return true
 		}
 		if attempt == maxLookupAttempts {
-			return false
+			return hasCreated
 		}
 		if attempt == 0 && !s.limits.allow(s.Now(), limitKey{lookupsPerAccount, org, account}, limitKey{lookupsPerOrganization, org, ""}) {
 			return false
 		}
-		r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, findings: newTally(), rejected: map[string]bool{}}
-		if err = r.provisionNewcomer(ctx, readCtx, account); errors.Is(err, errSuperseded) {
+		r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, findings: newTally(), rejected: now.rejectedWrites()}
+		err = r.provisionNewcomer(ctx, readCtx, account, hasCreated)
+		if hasCreated = hasCreated || r.report.Applied[directory.GoogleCreateUser] > 0; errors.Is(err, errSuperseded) {
 			continue
 		}
 		if err != nil {
 			s.Logger.With(errorAttrs(toStoredError(err))...).WarnContext(ctx, "cannot look up an account at Google",
 				slog.String("organization", string(org)))
 		}
-		return r.report.Applied[directory.GoogleCreateUser] > 0
+		return hasCreated
 	}
 }
 
@@ -66,7 +69,7 @@ func (s snapshot) mayLookUp(now directory.Time) bool {
 }
 
 // provisionNewcomer is a run for one account. It writes no report, so after it has begun, a full run follows.
-func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string) (err error) {
+func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string, hasCreated bool) (err error) {
 	if r.client, err = r.openClient(r.o, r.sync); err != nil {
 		return err
 	}
@@ -96,7 +99,8 @@ func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string) (err er
 		read.groups[id] = &group{members: map[string]bool{account.ID: true}}
 	}
 	switch p := newPlanner(r.snapshot, read, r.now()); {
-	case p.planNewcomer(account):
+	case hasCreated && p.users[id] != nil, !hasCreated && p.planNewcomer(account):
+		p.planMemberships(account)
 		return r.apply(ctx, &p.plan)
 	case p.awaitsFullRun(account):
 		return r.requestEarlyRun(ctx)
@@ -104,18 +108,20 @@ func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string) (err er
 	return nil
 }
 
-// planNewcomer plans the creation of the only account in the reading, and its memberships in the groups that exist. If it returns
-// false, a run would not simply create the user, and the plan must not be applied.
+// planNewcomer plans the creation of the only account in the reading. If it returns false, a run would not simply create the user,
+// and the plan must not be applied.
 func (p *planner) planNewcomer(account *google.User) bool {
-	if p.planUsers(); p.users[account.ID] != nil || !p.provided[account.ID] {
-		return false
-	}
+	p.planUsers()
+	return p.users[account.ID] == nil && p.provided[account.ID]
+}
+
+// planMemberships adds the only account in the reading to those of its groups that exist.
+func (p *planner) planMemberships(account *google.User) {
 	for _, id := range slices.Sorted(maps.Keys(p.groups)) {
 		if local := findGroup(p.o, id); local != nil && p.o.IsSyncedFromGoogle(id) {
 			p.steps = append(p.steps, step{kind: directory.GoogleAddMember, id: id, group: local, members: []string{account.ID}})
 		}
 	}
-	return true
 }
 
 // awaitsFullRun reports whether a run may do more for a selected account than a lookup can: free its address, reactivate its user,

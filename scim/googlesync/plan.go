@@ -97,8 +97,8 @@ func (p *planner) planAll() *plan {
 	p.planUsers()
 	p.planGroups()
 	p.planQuestions()
-	p.findUnboundUsers()
 	p.findDepartedRoot()
+	p.findUnboundUsers()
 	if p.sync.Started {
 		p.planBindings()
 	} else {

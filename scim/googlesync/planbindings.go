@@ -144,8 +144,8 @@ func (p *planner) repeat(hold *directory.Hold) {
 }
 
 // hasAccess is false for a user who is deleted, deactivated or blocked.
-func (p *planner) hasAccess(user *directory.User) bool {
-	_, exists := p.o.User(user.ID)
+func (s snapshot) hasAccess(user *directory.User) bool {
+	_, exists := s.o.User(user.ID)
 	return exists && user.IsActiveAtSource() && !user.Is(directory.Blocked)
 }
 
@@ -179,19 +179,19 @@ func (p *planner) findUnboundUsers() {
 	}
 }
 
-// findDepartedRoot reports the root user if their account is suspended or deleted. No run can deactivate the root user.
+// findDepartedRoot reports the root user if their account is suspended or deleted, because no run can deactivate them. It keeps
+// following that account when a successor gets the address, because the leaver still has the root user's passkeys.
 func (p *planner) findDepartedRoot() {
 	address := p.subjectOf(p.o.Record().RootEmail).Account
-	i := slices.IndexFunc(p.ids, func(id string) bool { return p.isRoot(p.accounts[id]) })
-	switch earlier := p.sync.Report.Root; {
-	case i >= 0:
-		p.root = directory.GoogleRoot{Address: address, Account: p.subjectOf(p.ids[i]).Account}
-	case earlier.Address == address:
-		p.root, i = earlier, slices.IndexFunc(p.ids, func(id string) bool { return p.subjectOf(id).Account == earlier.Account })
-	default:
-		return
+	isOwn := func(id string) bool { return p.subjectOf(id).Account == p.sync.Report.Root.Account }
+	if p.root = p.sync.Report.Root; p.root.Address != address {
+		p.root, isOwn = directory.GoogleRoot{}, func(id string) bool { return p.isRoot(p.accounts[id]) }
 	}
-	if i < 0 || !p.accounts[p.ids[i]].IsActive() {
+	i := slices.IndexFunc(p.ids, isOwn)
+	if i >= 0 {
+		p.root = directory.GoogleRoot{Address: address, Account: p.subjectOf(p.ids[i]).Account}
+	}
+	if i < 0 && p.root.Address == address || i >= 0 && !p.accounts[p.ids[i]].IsActive() {
 		p.findings.add(directory.FoundSuspended, directory.RootFindingID, directory.GoogleSubject{Account: p.root.Account})
 	}
 }

@@ -180,7 +180,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		}
 		return domains
 	})
-	isManaged := make(map[string]bool) // The keys are the accounts to ask about.
+	isAtRisk := make(map[string]bool) // The keys are the accounts to ask about. A doubt matters only for a managed user with access.
 	for user := range r.o.AllUsers() {
 		bound := r.o.GoogleAccountOf(user)
 		id := cmp.Or(bound, r.o.GoogleIDOf(user))
@@ -190,20 +190,20 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		switch record := r.o.GoogleAccount(id); {
 		case bound != "" && record.Managed:
 			if user.IsActiveAtSource() || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
-				isManaged[id] = true
+				isAtRisk[id] = r.hasAccess(user)
 			}
-		case user.IsActiveAtSource() && domains()[directory.EmailDomain(user.Email())] && !isManaged[id]:
-			isManaged[id] = false
+		case user.IsActiveAtSource() && domains()[directory.EmailDomain(user.Email())] && !isAtRisk[id]:
+			isAtRisk[id] = false
 		}
 	}
 	for hold := range r.o.Holds() {
 		// Anybody can cause a held sign-in, and Google does not know another customer's account either.
 		isOwn := hold.Cause == directory.HoldGoogleAccount || hold.Issuer == directory.GoogleIssuer && domains()[directory.EmailDomain(hold.Address)]
-		if isOwn && r.accounts[hold.Subject] == nil && !isManaged[hold.Subject] {
-			isManaged[hold.Subject] = false
+		if isOwn && r.accounts[hold.Subject] == nil && !isAtRisk[hold.Subject] {
+			isAtRisk[hold.Subject] = false
 		}
 	}
-	missing := slices.Sorted(maps.Keys(isManaged))
+	missing := slices.Sorted(maps.Keys(isAtRisk))
 	deleted := sync.OnceValue(func() map[string]bool {
 		ids, _ := r.client.DeletedUsers(ctx, r.sync.Customer) // An incomplete list only lacks some proofs.
 		return ids
@@ -214,7 +214,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			r.accounts[id] = found.value
 		case errors.Is(found.err, google.ErrNotFound), mayMeanDeleted(found.err) && deleted()[id]:
 			r.absent[id] = true
-		case isManaged[id]:
+		case isAtRisk[id]:
 			r.doubted[id] = true
 			r.noteError(found.err)
 		}

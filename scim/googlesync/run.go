@@ -49,13 +49,8 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 	} else if err != nil {
 		return err
 	}
-	r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, report: now.sync.Report, rejected: map[string]bool{}}
+	r := &run{Service: s, snapshot: now, id: seal.NewID(), version: now.sync.Version, report: now.sync.Report, rejected: now.rejectedWrites()}
 	r.findings = resumeTally(&r.report)
-	if !now.sync.IsRequested() {
-		for _, fingerprint := range now.sync.Report.Rejected {
-			r.rejected[fingerprint] = true
-		}
-	}
 	r.report.Requests, r.report.Applied, r.report.Failure = now.sync.Requests, directory.GoogleChanges{}, directory.GoogleSucceeded
 	r.report.Error = directory.GoogleError{}
 	if err = r.readAndWrite(ctx); err != nil && !errors.Is(err, errSuperseded) && ctx.Err() == nil {
@@ -75,6 +70,17 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		return nil
 	}
 	return err
+}
+
+// rejectedWrites returns the fingerprints of the writes that are not repeated. A requested run repeats all.
+func (s snapshot) rejectedWrites() map[string]bool {
+	rejected := make(map[string]bool)
+	if !s.sync.IsRequested() {
+		for _, fingerprint := range s.sync.Report.Rejected {
+			rejected[fingerprint] = true
+		}
+	}
+	return rejected
 }
 
 func (r *run) logFailure(ctx context.Context) {

@@ -87,6 +87,9 @@ func newGoogleFindingsTable(list *api.GoogleFindings) table {
 			t.rows = append(t.rows, []string{finding.Kind, fmt.Sprintf("(%d not listed)", more), "-", "-", orDash(repair)})
 		}
 	}
+	if list.Incomplete {
+		t.rows = append(t.rows, []string{"-", "(Google could not be read, so its accounts are not named)", "-", "-", "domicile google get ORG"})
+	}
 	return t
 }
 

@@ -239,7 +239,7 @@ func TestGooglePage_offersTheRepairForGooglesReason(t *testing.T) {
 		},
 		"wrong secret": {
 			func(c *googleConsole) { c.Google.SetClient("client-acme", "another secret") },
-			[]string{"401 invalid_client", "enter its current secret", "Sync now", "!Reconnect", "!" + leaver},
+			[]string{"401 invalid_client", "enter its current secret", "Sync now", "!Reconnect", "Give a new consent", "!" + leaver},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -191,3 +191,23 @@ func TestFindings_reportADuplicateThatHasAColleaguesAddress(t *testing.T) {
 		})
 	}
 }
+
+func TestFindings_reportTheRootUserWhoseAddressASuccessorHas(t *testing.T) {
+	w := newWorkspace(t, "ann", "root")
+	w.Start(true)
+	w.change(func(u *googletest.User) { u.Suspended, u.Email = true, address("root.left") }, "root")
+	w.change(renameTo("root"), "ann")
+	w.wantFinding(w.Sync(), "suspended_has_access", 1, address("root"))
+}
+
+func TestFindings_noLongerDoubtAUserWhoIsBlocked(t *testing.T) {
+	w := newWorkspace(t, "ann", "bob")
+	w.Start(true)
+	w.change(remove, "ann")
+	w.failAt("users.get", googletest.Down)
+	w.wantFinding(w.Sync(), "unconfirmed", 1)
+	w.Propose(&command.BlockUser{ID: w.boundUser("ann"), Blocked: true})
+	sync := w.Sync()
+	w.wantOutcome(sync, "none")
+	w.wantFinding(sync, "unconfirmed", 0)
+}

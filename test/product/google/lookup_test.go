@@ -270,6 +270,25 @@ func TestLookup_readsAgainAfterAnOwnersChange(t *testing.T) {
 	}
 }
 
+func TestLookup_addsTheGroupsAfterARunHasInterruptedIt(t *testing.T) {
+	w := newWorkspaceWithoutJIT(t, "ann")
+	w.putGroup("staff", "ann")
+	w.Start(true, id("staff"))
+	w.hire("bob")
+	w.putGroup("staff", "ann", "bob")
+	var hasInterrupted atomic.Bool
+	w.Ledger.SetAfterApplyHook(func(c command.Command) error {
+		if _, isCreation := c.Payload.(*command.CreateUser); isCreation && !hasInterrupted.Swap(true) {
+			w.Propose(&command.BeginGoogleRun{Run: "scheduled"})
+		}
+		return nil
+	})
+	if hasUser, _, _ := w.lookUp("bob"); !hasUser || !hasInterrupted.Load() {
+		t.Errorf("the account has a user: %t; the lookup was interrupted: %t", hasUser, hasInterrupted.Load())
+	}
+	w.wantMembers("staff", "ann", "bob")
+}
+
 func TestLookup_endsARunThatHasNotSeenTheAccount(t *testing.T) {
 	w := newWorkspaceWithoutJIT(t, append(numbered(10), "ann")...)
 	w.putGroup("staff", "ann", "u000")

@@ -3,11 +3,11 @@ package jobs
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/google"
 	"domicile/mail"
 )
 
@@ -31,7 +31,9 @@ func (c emailComposer) findGoogleRecipients(o *state.Organization, m *directory.
 		owners = append(owners, root)
 	}
 	mayHaveLeft := suspended
-	if address := findAdministratorAddress(o, sync); address != "" && m.Detail == directory.GoogleConsentEnded.String() {
+	cause, hasExpired := google.CauseOf(int(sync.Report.Error.Status), sync.Report.Error.Reason), sync.Expires != 0 && m.At >= sync.Expires
+	isUnexplained := m.Detail == directory.GoogleConsentEnded.String() && cause.MayMeanDeparture() && !hasExpired
+	if address := findAdministratorAddress(o, sync); address != "" && isUnexplained {
 		mayHaveLeft = append(mayHaveLeft, address)
 	}
 	isStillThere := func(address string) bool { return !slices.Contains(mayHaveLeft, address) }
@@ -100,8 +102,5 @@ func (c emailComposer) collectGoogleFacts(o *state.Organization, m *directory.Me
 }
 
 func formatGoogleError(report *directory.GoogleReport) string {
-	if report.Error.Status == 0 {
-		return report.Error.Reason
-	}
-	return strings.TrimSpace(strconv.Itoa(int(report.Error.Status)) + " " + report.Error.Reason)
+	return (&google.Error{Status: int(report.Error.Status), Reason: report.Error.Reason}).Code()
 }

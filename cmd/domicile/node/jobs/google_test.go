@@ -95,6 +95,11 @@ func TestGoogleEmail_reachesSomebodyWhoIsStillThere(t *testing.T) {
 		"consent of the only owner": {
 			"", roles{"ann": owner, "bob": administrator}, denied, []string{ann, bob, operatorAddress}, []string{"Consent given by: " + ann},
 		},
+		"a disabled API, and the only owner's consent": {
+			"", roles{"ann": owner, "bob": administrator},
+			directory.GoogleReport{Failure: directory.GoogleDenied, Error: directory.GoogleError{Status: 403, Reason: "accessNotConfigured"}},
+			[]string{ann}, []string{"403 accessNotConfigured"},
+		},
 		"consent of the root user": {ann, nil, denied, []string{ann, operatorAddress}, []string{ann + " is the root user"}},
 	} {
 		t.Run(name, func(t *testing.T) {
