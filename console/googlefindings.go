@@ -58,6 +58,11 @@ func loadGoogleFindings(req *Request) (*googleSyncData, error) {
 	return data, nil
 }
 
+// HasOtherName reports that the user and the account may be different people.
+func (r googleFindingRow) HasOtherName() bool {
+	return r.DisplayName != "" && r.AccountName != "" && directory.Fold(r.DisplayName) != directory.Fold(r.AccountName)
+}
+
 // completeFindings asks Google for the names that a report does not store, and returns the stored findings if that fails. A page
 // updates itself during a run, and for a caller who waits for an owner, so it does not ask then.
 func (d *googleSyncData) completeFindings(req *Request) []api.GoogleFinding {
@@ -76,8 +81,8 @@ func (d *googleSyncData) completeFindings(req *Request) []api.GoogleFinding {
 }
 
 func lacksGoogleNames(found api.GoogleFinding) bool {
-	if found.Kind == directory.FoundMatched.String() { // An owner confirms every match, and a report stores only the first ones.
-		return len(found.Items) < found.Count
+	if found.Kind == directory.FoundMatched.String() { // An owner compares the names in every match.
+		return true
 	}
 	if !googleFindingTexts[found.Kind].NeedsAccount {
 		return false

@@ -142,7 +142,7 @@ var googleFindingTexts = map[string]googleFindingText{
 	},
 	"kept_out": {
 		Title: "Removed here, but active at Google", NeedsAccount: true,
-		Advice: "The sync does not bring back a user who was deactivated, deleted or erased here. If you readmit the account, the user comes back with the next run, and may get their former roles.",
+		Advice: "The sync does not bring back a user who was deactivated, deleted or erased here. If you readmit the account, the user comes back with the next run, and may get their former roles. We may first ask you whether it is the same person.",
 	},
 	"unknown_to_google": {
 		Title:  "Users whom Google does not know",

@@ -233,7 +233,7 @@ func TestRename_ontoAJustInTimeUserAsksTheOwners(t *testing.T) {
 			hold := env.wantQuestion(t, ann, duplicate)
 			env.ledger.MustApply(env.org, &command.LinkAccount{
 				Connection: hold.Connection, Subject: hold.Subject, Account: hold.Account, HoldVersion: hold.Version,
-				User: hold.Candidates[0], Release: hold.Candidates[1],
+				User: hold.Candidates[0], Release: command.Release{User: hold.Candidates[1]},
 			})
 			if err := rename(env, ann); err != nil || env.user(ann).UserName != renamedAddress {
 				t.Errorf("the retry failed: %v", err)

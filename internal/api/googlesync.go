@@ -86,6 +86,9 @@ type GoogleFindingItem struct {
 	Account string `json:"account,omitempty" doc:"The address of the Google account that the finding concerns. Omitted if there is none, or if only Google knows it."`
 	Hold    string `json:"held_sign_in,omitempty" doc:"The ID of the open question about the account."`
 	IsRoot  bool   `json:"is_root,omitempty" doc:"Whether the user is the root user."`
+
+	DisplayName string `json:"display_name,omitempty" doc:"The user's display name."`
+	AccountName string `json:"account_name,omitempty" doc:"The name of the person at Google. Only the list of findings has it."`
 }
 
 // GoogleGroups is the list of all groups at Google, sorted by name.

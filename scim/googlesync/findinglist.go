@@ -30,11 +30,11 @@ func (s *Service) listFindings(ctx context.Context, call api.Call, _ api.None) (
 			slog.String("organization", string(now.sync.Organization)))
 		return api.GoogleFindings{Findings: now.describeFindings(call, nil), Incomplete: true}, nil
 	}
-	addresses := make(map[directory.Hash]string, len(accounts))
+	byKey := make(map[directory.Hash]*google.User, len(accounts))
 	for _, account := range accounts {
-		addresses[now.subjectOf(account.ID).Account] = account.PrimaryEmail
+		byKey[now.subjectOf(account.ID).Account] = account
 	}
-	return api.GoogleFindings{Findings: now.withAllMatches(accounts, s.now()).describeFindings(call, addresses)}, nil
+	return api.GoogleFindings{Findings: now.withAllMatches(accounts, s.now()).describeFindings(call, byKey)}, nil
 }
 
 func (s *Service) fetchAccounts(ctx context.Context, now snapshot) ([]*google.User, error) {
@@ -65,8 +65,8 @@ func (s snapshot) withAllMatches(accounts []*google.User, at directory.Time) sna
 	return s
 }
 
-// describeFindings names what the last run has found. The addresses of accounts, by key, may be nil.
-func (s snapshot) describeFindings(call api.Call, addresses map[directory.Hash]string) (findings []api.GoogleFinding) {
+// describeFindings names what the last run has found. The accounts, by key, may be nil.
+func (s snapshot) describeFindings(call api.Call, accounts map[directory.Hash]*google.User) (findings []api.GoogleFinding) {
 	questions := make(map[directory.Hash]*directory.Hold)
 	for hold := range s.o.Holds() {
 		if hold.Issuer == directory.GoogleIssuer && match.IsOpen(s.view, s.o, hold) {
@@ -84,7 +84,7 @@ func (s snapshot) describeFindings(call api.Call, addresses map[directory.Hash]s
 			if subject := found.Subject(i); kind.IsAboutGroups() || subject.GroupName != "" {
 				item = s.describeGroup(id, subject)
 			} else if api.Do.ListUsers.Allows(call.Caller) {
-				item = s.describePerson(id, addresses[subject.Account], questions[subject.Account])
+				item = s.describePerson(id, accounts[subject.Account], questions[subject.Account])
 			}
 			if item != (api.GoogleFindingItem{}) {
 				finding.Items = append(finding.Items, item)
@@ -102,16 +102,18 @@ func (s snapshot) describeGroup(id string, subject directory.GoogleSubject) api.
 }
 
 // describePerson returns the zero value if there is no name, as for a user who has been erased since the run.
-func (s snapshot) describePerson(id, address string, question *directory.Hold) api.GoogleFindingItem {
-	item := api.GoogleFindingItem{Account: address}
+func (s snapshot) describePerson(id string, account *google.User, question *directory.Hold) (item api.GoogleFindingItem) {
+	if account != nil {
+		item.Account, item.AccountName = account.PrimaryEmail, displayNameOf(account)
+	}
 	if question != nil {
-		item.Hold, item.Account = question.ID, cmp.Or(address, question.Address)
+		item.Hold, item.Account = question.ID, cmp.Or(item.Account, question.Address)
 	}
 	if root := s.o.Record().RootEmail; id == directory.RootFindingID {
 		user, _ := s.o.UserByName(root)
 		item.ID, item.Name, item.IsRoot = string(cmp.Or(user, new(directory.User)).ID), root, root != ""
 	} else if user := s.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
-		item.ID, item.Name = id, user.UserName
+		item.ID, item.Name, item.DisplayName = id, user.UserName, user.DisplayName
 	}
 	item.Name = cmp.Or(item.Name, item.Account)
 	return item

@@ -154,6 +154,9 @@ func (p *planner) findUnboundUsers() {
 	isKnown := make(map[directory.ResourceID]bool)
 	for _, id := range p.ids {
 		account := p.accounts[id]
+		if account.IsActive() && p.isRefused(id) { // Its candidates have no other account.
+			continue
+		}
 		for _, user := range p.unboundUsersOf(account) {
 			switch isKnown[user.ID] = true; {
 			case !p.hasAccess(user):

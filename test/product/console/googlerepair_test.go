@@ -64,6 +64,20 @@ func (c *googleConsole) wantPatterns(want ...string) {
 	}
 }
 
+func TestGooglePlan_marksAMatchWhoseNameDiffers(t *testing.T) {
+	c := newGoogleConsole(t)
+	c.addNamesake("ann")
+	c.Connect()
+	c.Sync()
+	user, _ := c.State().UserByName("ann@acme.example")
+	for name, want := range map[string]string{"Ann Lee": "!differs", "Annika <Other>": "Annika <Other> · At Google: ann Lee differs"} {
+		fields := regiontest.NewUserFields("ann@acme.example", true, "ann@acme.example")
+		fields.DisplayName = name
+		c.Propose(&command.ReplaceUser{ID: user.ID, UserFields: fields})
+		c.want(googlePage, "Users matched by address 1", want)
+	}
+}
+
 func TestGooglePlan_bindsMatchesAndDeactivatesOnlySelectedUsers(t *testing.T) {
 	for name, path := range map[string]string{"page": googlePage, "setup": googlePlanStep} {
 		t.Run(name, func(t *testing.T) {

@@ -94,7 +94,9 @@ func TestQuestions_differentPersonGivesTheAccountItsOwnUser(t *testing.T) {
 func TestQuestions_refusalKeepsTheAccountOutUntilItIsAllowed(t *testing.T) {
 	w := newAskingWorkspace(t, "ann")
 	w.answerAbout("ann", refuseAccount)
-	w.wantFinding(w.wantNobodyChanged(), "conflict", 0)
+	sync := w.wantNobodyChanged()
+	w.wantFinding(sync, "conflict", 0)
+	w.wantFinding(sync, "unknown_to_google", 1, address("ann"))
 	w.wantQuestions()
 	w.wantSignIn("ann", oidc.ReasonAccountRefused)
 	w.change(renameTo("ann.lee"), "ann") // No user has this address.
