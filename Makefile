@@ -118,6 +118,8 @@ lint: ## run gofmt, vet and staticcheck on every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
 	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
 	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TAGS) ./...; $(STATICCHECK) $(ALL_TAGS) ./...); done
+	$(GO) vet $(ALL_TAGS),clockshift ./cmd/domicile/node
+	$(STATICCHECK) $(ALL_TAGS),clockshift ./cmd/domicile/node
 
 .PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
 test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)

@@ -12,7 +12,6 @@ import (
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
-	"domicile/fsm/directory"
 )
 
 const clockSkew = 90 * time.Second
@@ -24,12 +23,8 @@ type skewedCluster struct {
 	logs [3]safeBuffer
 }
 
-// newSkewedCluster starts three nodes whose clocks are all off by the same amount, so none of them can detect the skew.
-func newSkewedCluster(t *testing.T, skew time.Duration) *skewedCluster {
+func newSkewedCluster(t *testing.T) *skewedCluster {
 	c := new(skewedCluster)
-	for i := range c.skew {
-		c.skew[i].Store(int64(skew))
-	}
 	c.Cluster = clustertest.New(t, 3, clustertest.Options{Configure: func(i int, config *cluster.Config) {
 		config.Now = func() time.Time { return time.Now().Add(time.Duration(c.skew[i].Load())) }
 		config.Logger = slog.New(slog.NewTextHandler(&c.logs[i], nil))
@@ -62,31 +57,45 @@ func (c *skewedCluster) skewWarningCondition(node int) func() bool {
 	}
 }
 
-// checkServing checks that all nodes stay ready and accept writes, since they cannot know which clock is wrong. It
-// returns the ledger's time.
-func (c *skewedCluster) checkServing(t *testing.T, number int) (at directory.Time) {
+// checkWrites checks that every node accepts a write, and that the ledger gives it the correct time.
+func (c *skewedCluster) checkWrites(t *testing.T, number int) {
 	t.Helper()
-	for node := range c.skew {
-		if err := c.Node(node).CheckReady(); err != nil {
-			t.Errorf("%s is not ready: %v", c.Name(node), err)
+	for _, node := range c.Running() {
+		at := propose(t, c.Node(node), clustertest.CreateOrganizationCommand(number+node)).Created
+		if off := time.Until(at.UTC()); off.Abs() > 5*time.Second {
+			t.Errorf("the time of a write at %s is off by %s", c.Name(node), off)
 		}
-		at = propose(t, c.Node(node), clustertest.CreateOrganizationCommand(number+node)).Created
 	}
-	return at
 }
 
-// A follower whose clock is off by 90 seconds reports the skew, and no other node does.
+// awaitRejected waits until only the given node is not ready, and another one runs the jobs.
+func (c *skewedCluster) awaitRejected(t *testing.T, wrong int) {
+	t.Helper()
+	clustertest.Eventually(t, "only "+c.Name(wrong)+" is out of service", func() bool {
+		err, others := c.Node(wrong).CheckReady(), otherNodes(wrong)
+		return err != nil && strings.Contains(err.Error(), "clock") && c.Node(c.WaitForLeader()).MayRunJobs() &&
+			c.Node(others[0]).CheckReady() == nil && c.Node(others[1]).CheckReady() == nil
+	}, func() any { return c.Node(wrong).CheckReady() })
+}
+
+var skews = map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew, "a year ahead": 365 * 24 * time.Hour}
+
+// A follower whose clock is off reports the skew, and no other node does.
 func TestAttack60_followerReportsClockSkew(t *testing.T) {
-	for name, skew := range map[string]time.Duration{"behind": -clockSkew, "ahead": clockSkew} {
+	for name, skew := range skews {
 		t.Run(name, func(t *testing.T) {
 			clustertest.OnFakeClock(t, func(t *testing.T) {
-				c := newSkewedCluster(t, 0)
+				c := newSkewedCluster(t)
 				leader := c.WaitForLeader()
 				node, otherFollower := otherNodes(leader)[0], otherNodes(leader)[1]
 				c.skew[node].Store(int64(skew))
 				c.awaitOffset(t, node, -skew)
 				c.awaitWarning(t, node)
-				c.checkServing(t, 60)
+				c.awaitRejected(t, node)
+				c.checkWrites(t, 60)
+				if err := c.Node(leader).HandOver(t.Context(), c.Name(node)); err == nil || !strings.Contains(err.Error(), "clock") {
+					t.Errorf("the transfer of leadership ended with %v", err)
+				}
 				for _, good := range []int{leader, otherFollower} {
 					c.awaitOffset(t, good, 0)
 					if c.skewWarningCondition(good)() {
@@ -95,63 +104,49 @@ func TestAttack60_followerReportsClockSkew(t *testing.T) {
 				}
 				c.skew[node].Store(0)
 				c.awaitOffset(t, node, 0)
+				c.WaitReady()
 			})
 		})
 	}
 }
 
-// The ledger uses the leader's clock. If that clock is off by 90 seconds, both followers report the skew and the region
-// keeps working. A new leader corrects the ledger's time, but never moves it backward.
+// The ledger keeps the majority's time from the moment that the leader's clock jumps.
 func TestAttack60_regionSurvivesSkewedLeader(t *testing.T) {
-	t.Run("behind", func(t *testing.T) {
-		clustertest.OnFakeClock(t, func(t *testing.T) {
-			c := newSkewedCluster(t, -clockSkew)
-			leader := c.WaitForLeader()
-			for _, node := range otherNodes(leader) {
-				c.skew[node].Store(0)
-			}
-			for _, node := range otherNodes(leader) {
-				c.awaitOffset(t, node, -clockSkew)
-				c.awaitWarning(t, node)
-			}
-			c.checkServing(t, 60)
-			c.replaceLeader(t, leader)
-			c.awaitOffset(t, leader, clockSkew)
-			for _, node := range otherNodes(leader) {
-				c.awaitOffset(t, node, 0)
-			}
-			c.checkServing(t, 70)
+	for name, skew := range skews {
+		t.Run(name, func(t *testing.T) {
+			clustertest.OnFakeClock(t, func(t *testing.T) {
+				c := newSkewedCluster(t)
+				leader := c.WaitForLeader()
+				time.Sleep(2 * time.Second) // The leader has heard from both followers.
+				c.skew[leader].Store(int64(skew))
+				if c.Node(leader).MayRunJobs() {
+					t.Error("the leader still runs jobs")
+				}
+				c.checkWrites(t, 60)
+				c.awaitRejected(t, leader)
+				c.checkWrites(t, 70)
+			})
 		})
-	})
-	t.Run("ahead", func(t *testing.T) {
-		clustertest.OnFakeClock(t, func(t *testing.T) {
-			c := newSkewedCluster(t, 0)
-			leader := c.WaitForLeader()
-			c.skew[leader].Store(int64(clockSkew))
-			for _, node := range otherNodes(leader) {
-				c.awaitOffset(t, node, clockSkew)
-				c.awaitWarning(t, node)
-			}
-			before := c.checkServing(t, 60)
-			c.replaceLeader(t, leader)
-			if after := c.checkServing(t, 70); after <= before {
-				t.Errorf("the ledger's time went backwards from %d to %d", before, after)
-			}
-		})
-	})
+	}
 }
 
-// replaceLeader transfers leadership to another node.
-func (c *skewedCluster) replaceLeader(t *testing.T, leader int) {
-	t.Helper()
-	if c.WaitForLeader() != leader {
-		t.Fatal("the leader has already changed")
-	}
-	if err := c.Node(leader).TransferLeadership(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	clustertest.Eventually(t, "another node leads", func() bool { return c.WaitForLeader() != leader }, nil)
-	c.WaitReady()
+// Only the node with the wrong clock has the latest entry, so it wins the election as soon as it has started.
+func TestClock_ofALeaderThatHasJustStartedIsNotTrusted(t *testing.T) {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := newSkewedCluster(t)
+		wrong := c.WaitForLeader()
+		outdated, down := otherNodes(wrong)[0], otherNodes(wrong)[1]
+		c.Kill(outdated)
+		propose(t, c.Node(wrong), clustertest.CreateOrganizationCommand(1))
+		c.Kill(down)
+		c.Kill(wrong)
+		c.skew[wrong].Store(int64(2 * time.Hour))
+		c.Start(wrong)
+		c.Start(outdated)
+		c.checkWrites(t, 60)
+		c.WaitReady() // Two clocks cannot tell which of them is wrong.
+		clustertest.Eventually(t, "the node with the earlier clock runs the jobs", c.Node(outdated).MayRunJobs, nil)
+	})
 }
 
 // safeBuffer is a buffer that is safe for concurrent use.

@@ -132,6 +132,11 @@ func (n *Node) newStateGauges() []prometheus.Collector {
 		gauge("clock_offset_seconds", "How far the ledger's time is ahead of this node's clock.", func() float64 {
 			return n.ledgerClockOffset().Seconds()
 		}),
+		gauge("clock_error_seconds", "How far this node's clock is ahead of the median of the voters' clocks.", func() float64 {
+			return n.Clock().Error.Seconds()
+		}),
+		gauge("time_ahead_seconds", "How far the ledger's latest timestamp is ahead of the median of the voters' clocks, or 0.",
+			func() float64 { return n.TimeAhead().Seconds() }),
 		gauge("certificate_expiry_timestamp_seconds", "Time when the node's certificate expires.", func() float64 {
 			_ = n.config.Credentials.Refresh() // On error, the current certificate remains in use.
 			return float64(n.config.Credentials.NotAfter().Unix())

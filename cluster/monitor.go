@@ -38,7 +38,7 @@ func newMonitor(n *Node) *monitor {
 
 func (m *monitor) run(ctx context.Context, work *sync.WaitGroup) {
 	work.Go(func() { m.pingLoop(ctx) })
-	work.Go(func() { m.watchDisk(ctx) })
+	work.Go(func() { m.watchFitness(ctx) })
 	work.Go(func() { m.snapshotLoop(ctx) })
 	work.Go(func() {
 		if err := raftfix.BackOffElections(ctx, m.node.raft); err != nil {
@@ -74,21 +74,26 @@ func (m *monitor) pingLoop(ctx context.Context) {
 	}
 }
 
-// watchDisk transfers leadership to another node whenever this node's disk cannot accept writes. If no other node can
-// take over, this node remains the leader so that reads continue.
-func (m *monitor) watchDisk(ctx context.Context) {
+// watchFitness transfers leadership to another node whenever this node's disk cannot accept writes, or its clock is in doubt. If no
+// other node can take over, this node remains the leader so that reads continue.
+func (m *monitor) watchFitness(ctx context.Context) {
 	warned := false
 	for pause.For(ctx, monitorInterval/4) == nil {
-		diskErr := m.node.storage.CheckHealth()
-		if diskErr == nil || m.node.raft.State() != raft.Leader {
+		reason := m.node.storage.CheckHealth()
+		moved, stayed := "transferred leadership because this node's disk cannot accept writes", "the disk cannot accept writes, and the leadership transfer failed"
+		if clock := m.node.Clock(); reason == nil && clock.isDoubtful() {
+			reason = newClockError(clock)
+			moved, stayed = "transferred leadership because this node's clock is in doubt", "this node's clock is in doubt, and the leadership transfer failed"
+		}
+		if reason == nil || m.node.raft.State() != raft.Leader {
 			warned = false
 			continue
 		}
 		err := m.node.members.handOver(ctx, "")
 		if err == nil {
-			m.node.logger.Info("transferred leadership because this node's disk cannot accept writes", "reason", diskErr)
+			m.node.logger.Info(moved, "reason", reason)
 		} else if !warned {
-			m.node.logger.Warn("the disk cannot accept writes, and the leadership transfer failed", "error", err)
+			m.node.logger.Warn(stayed, "reason", reason, "error", err)
 		}
 		warned = err != nil
 	}

@@ -55,6 +55,7 @@ type Node struct {
 	watch      *crashWatch
 	members    *membership
 	monitor    *monitor
+	clocks     *clockBook
 	confirmed  confirmationTracker
 	applied    appliedTracker
 	readiness  readiness
@@ -151,15 +152,18 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 		config.Advertise = listener.Addr().String()
 	}
 	n.self = peer.Address{ID: peer.NewServerID(n.identity.Node, n.incarnation), Host: config.Advertise}
-	n.metrics = newMetrics(n)
+	n.metrics, n.clocks = newMetrics(n), newClockBook(n.self.ID, config.Now)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
 		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.encodeRejectionIfRemoved,
 		OnMisdirected: n.calls.record,
 	})
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
+	committed := storage.ReadCommitted(config.DataDir, n.incarnation)
 	n.storage, err = storage.Open(storage.Config{
 		Reseal:    true,
+		ForNode:   true,
+		Committed: committed,
 		Dir:       config.DataDir,
 		Keyring:   config.Keyring,
 		Identity:  n.identity,
@@ -183,7 +187,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	if n.comparisons.replayed, err = n.storage.Logs.LastIndex(); err != nil {
 		return err
 	}
-	n.commits = newCommitGuard(n.storage.Logs, storage.ReadCommitted(config.DataDir, n.incarnation))
+	n.commits = newCommitGuard(n.storage.Logs, committed)
 	if err := n.loadDivergence(); err != nil {
 		return err
 	}
@@ -261,7 +265,8 @@ func (n *Node) initComponents(joining bool) {
 	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
 	n.leadership.hasChecksum = n.hasRunningChecksum
 	n.batcher = &batcher{
-		raft: n.raft, identity: n.identity, limits: n.config.Limits, now: n.config.Now,
+		raft: n.raft, identity: n.identity, limits: n.config.Limits,
+		now:           func() time.Time { return n.Clock().trustedTime() },
 		appliedTime:   func() directory.Time { return n.fsm.View().Timestamp() },
 		checkWritable: n.checkWritable,
 		transfers:     n.watchTransfers(maxWriteRejection),
@@ -337,6 +342,7 @@ func (n *Node) startGoroutines() {
 	n.work.Go(func() { n.raiseLevelLoop(ctx) })
 	n.work.Go(func() { n.trackReadiness(ctx) })
 	n.work.Go(func() { n.refreshLoop(ctx) })
+	n.work.Go(func() { n.surveyLoop(ctx) })
 	n.work.Go(func() { n.watchChecksums(ctx) })
 	n.work.Go(func() { n.scheduleComparisons(ctx) })
 	n.work.Go(func() { n.runComparisons(ctx) })
@@ -352,8 +358,7 @@ const (
 	clockWarningInterval = time.Minute
 )
 
-// warnOnClockSkew logs a warning, at most once a minute, if this node's clock differs from the leader's. The node keeps
-// working, because it cannot know which clock is wrong.
+// warnOnClockSkew logs a warning, at most once a minute, if this node's clock differs from the ledger's time.
 func (n *Node) warnOnClockSkew() {
 	offset := n.ledgerClockOffset()
 	if offset.Abs() <= maxClockOffset {

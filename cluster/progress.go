@@ -21,6 +21,9 @@ type progressReport struct {
 	level      uint64 // highest supported level
 	unwritable bool   // the disk is nearly full or stalled
 	unready    bool   // the node should not receive requests
+
+	clock       time.Time
+	doubtsClock bool // the clock is far from the median of the voters'
 }
 
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
@@ -47,6 +50,8 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 	w.Bool(health.DiskFull)
 	w.Bool(s.node.CheckReady() != nil)
 	w.Text(string(health.Divergence))
+	w.Int(s.node.config.Now().UnixMicro())
+	w.Bool(s.node.Clock().isDoubtful())
 	return nil
 }
 
@@ -90,6 +95,9 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 	} else { // Releases up to v0.11 do not distinguish a full disk from a stalled one.
 		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
 	}
+	if r.Len() > 0 { // Releases up to v0.41 send no clock.
+		p.clock, p.doubtsClock = time.UnixMicro(r.Int()), r.Bool()
+	}
 	return p, r.Err() // Newer releases may send more fields.
 }
 
@@ -117,8 +125,11 @@ func (m *membership) isCaughtUp(ctx context.Context, server raft.Server) bool {
 // findLeadershipBlocker returns the reason why a node cannot become the leader now, or "" if it can.
 func (m *membership) findLeadershipBlocker(ctx context.Context, server raft.Server) string {
 	p, problem := m.checkProgress(ctx, server)
-	if problem == "" && p.unwritable {
+	switch {
+	case problem == "" && p.unwritable:
 		return "has a full or stalled disk"
+	case problem == "" && p.doubtsClock:
+		return "has a clock that differs from the other voters'"
 	}
 	return problem
 }

@@ -260,13 +260,16 @@ func (n *Node) enqueue(p *proposal, forwarded bool) error {
 }
 
 // checkWritable returns an error if this leader cannot accept writes. This happens when no majority of voters agrees on
-// the data, when the disk has a problem, or when the state lags behind the log.
+// the data, when the disk has a problem, when too few clocks are known, or when the state lags behind the log.
 func (n *Node) checkWritable() error {
 	if n.divergence.isDisputed() {
 		return newUnavailableError(nil, "%s", errDisputed)
 	}
 	if err := n.storage.CheckHealth(); err != nil {
 		return fmt.Errorf("%w (stepping down because the disk cannot accept writes): %w", errNotLeader, err)
+	}
+	if !n.Clock().IsCompared {
+		return fmt.Errorf("%w until it has compared its clock with the voters'", errNotLeader)
 	}
 	return checkApplyLag(n.raft.CommitIndex(), n.fsm.Index(), n.leadership.barrierIndex.Load())
 }

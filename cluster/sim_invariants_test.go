@@ -7,9 +7,11 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
+	"domicile/cluster"
 	"domicile/cluster/storage"
 )
 
@@ -83,6 +85,9 @@ func (inv *invariantChecker) checkNode(p *process) {
 		inv.reportViolationLocked("the state of %s went back from seq %d to %d", p.machine.name, p.seq, seq)
 	}
 	p.seq = seq
+	if ahead := time.Until(n.FSM().View().Timestamp().UTC()); ahead > cluster.ClockTolerance {
+		inv.reportViolationLocked("the time of %s is %s ahead of the majority's", p.machine.name, ahead)
+	}
 	commit := n.Raft().CommitIndex()
 	if restores := n.FSM().RestoreCount(); restores != p.restores {
 		// Log entries that precede an installed snapshot are never applied.

@@ -216,6 +216,15 @@ var faultKinds = []faultKind{
 			go func() { _ = n.StartComparison() }()
 		}
 	}},
+	{"wrong clock", func(w *world, _ *machine, d time.Duration) {
+		// It is always the same machine's, because the others remember a clock after it has been corrected.
+		w.mu.Lock()
+		m := w.machines[0]
+		w.mu.Unlock()
+		shift := int64(pick(w.lockedRand, []time.Duration{-time.Hour, 2 * time.Minute, 400 * 24 * time.Hour}))
+		m.clockShift.Store(shift)
+		time.AfterFunc(d, func() { m.clockShift.CompareAndSwap(shift, 0) })
+	}},
 	{"crash", func(w *world, victim *machine, _ time.Duration) {
 		if p := victim.process.Load(); p != nil {
 			w.crash(p)

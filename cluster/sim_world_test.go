@@ -56,10 +56,11 @@ type machine struct {
 	founders           []string // seed addresses to use until the region is bootstrapped
 	process            atomic.Pointer[process]
 	exits              atomic.Int64
-	leaving            atomic.Bool // the node's removal was requested
-	retired            atomic.Bool // the node was removed from the region
-	keepDown           atomic.Bool // the node must not be restarted
-	startedOver        atomic.Bool // the node has moved its data aside
+	clockShift         atomic.Int64 // how far the machine's clock is ahead, in nanoseconds
+	leaving            atomic.Bool  // the node's removal was requested
+	retired            atomic.Bool  // the node was removed from the region
+	keepDown           atomic.Bool  // the node must not be restarted
+	startedOver        atomic.Bool  // the node has moved its data aside
 }
 
 // process is one run of a node.
@@ -188,6 +189,7 @@ func (w *world) nodeConfig(m *machine) cluster.Config {
 		DataDir: m.dir, Listen: m.address, Advertise: m.address, Credentials: m.credentials, Keyring: w.keyring,
 		Logger: w.logger.With("node", m.name), Bind: w.network.Bind,
 		Dial:    func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, m.address, to) },
+		Now:     func() time.Time { return time.Now().Add(time.Duration(m.clockShift.Load())) },
 		Resolve: func(_ context.Context, host string) ([]string, error) { return []string{host}, nil },
 	}
 	w.mu.Lock()

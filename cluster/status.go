@@ -203,6 +203,9 @@ func (n *Node) CheckReady() error {
 	if n.divergence.differsFromLeader.Load() {
 		return errDiffers
 	}
+	if clock := n.Clock(); clock.IsContradicted {
+		return newClockError(clock)
+	}
 	// If no voter has free space, stay ready. Taking all nodes out of the load balancer would not help writes, and
 	// would stop reads too.
 	if err := n.storage.CheckHealth(); err != nil &&
@@ -245,6 +248,9 @@ func (n *Node) checkRecentlyConfirmed() error {
 	}
 	return err
 }
+
+// UncleanExits returns how often this node has exited without shutting down during the last storage.UncleanExitWindow.
+func (n *Node) UncleanExits() int { return n.storage.UncleanExits() }
 
 // CheckDiskSpace returns an error while the disk is nearly full, whether or not the node is ready. It never blocks.
 func (n *Node) CheckDiskSpace() error {

@@ -36,7 +36,8 @@ func CheckDataDir(dir string, keyring *seal.Keyring, id seal.Identity) error {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	for _, inspect := range []func(string, *seal.Keyring, seal.Identity) error{checkCanDecryptSnapshot, checkCanDecryptLog} {
-		if err := inspect(dir, keyring, id); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		err := catchDamage(filepath.Join(dir, boltFile), func() error { return inspect(dir, keyring, id) })
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			// ErrNotExist is ignored above, because a running node may have deleted the file.
 			return fmt.Errorf("%s: %w", dir, err)
 		}

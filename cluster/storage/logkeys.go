@@ -1,12 +1,14 @@
 package storage
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"time"
+	"path/filepath"
+	"syscall"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -21,34 +23,63 @@ type logKeys struct {
 }
 
 // readLogKeys reads raft.db directly, because raft-boltdb cannot list keys. The file must not be open.
-func readLogKeys(path string, lockTimeout time.Duration) (logKeys, error) {
-	keys := logKeys{stable: make(map[string]bool)}
-	if file, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
+//
+// It also finds invalid pages. bbolt finds them when it opens the file for writing, but then panics where nobody can recover.
+func readLogKeys(config Config) (logKeys, error) {
+	keys, path := logKeys{stable: make(map[string]bool)}, filepath.Join(config.Dir, boltFile)
+	file, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && file.Size() == 0 {
 		return keys, nil
+	} else if err != nil {
+		return keys, err
 	}
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return keys, newInUseError(path, lockTimeout)
-	}
-	if err != nil {
-		return keys, fmt.Errorf("open %s: %w", path, err)
-	}
-	err = db.View(func(tx *bbolt.Tx) error { // The names of the buckets are those of raft-boltdb.
-		forEachKey(tx.Bucket([]byte("conf")), func(key []byte) { keys.stable[string(key)] = true })
-		forEachKey(tx.Bucket([]byte("logs")), keys.addEntry)
+	return keys, catchDamage(path, func() error {
+		db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: config.Settings.lockTimeout})
+		_, isSystemError := errors.AsType[syscall.Errno](err)
+		switch {
+		case errors.Is(err, bolterrors.ErrTimeout):
+			return newInUseError(path, config.Settings.lockTimeout)
+		case isSystemError:
+			return fmt.Errorf("open %s: %w", path, err)
+		case err != nil:
+			return &DamageError{path, err}
+		}
+		defer db.Close()
+		if err := db.View(func(tx *bbolt.Tx) error { return keys.read(tx, file.Size()) }); err != nil {
+			return &DamageError{path, err}
+		}
+		if config.ForNode {
+			return checkMetaPages(path, db.Info().PageSize)
+		}
 		return nil
 	})
-	return keys, errors.Join(err, db.Close())
 }
 
-func forEachKey(bucket *bbolt.Bucket, visit func(key []byte)) {
-	if bucket == nil {
-		return
+func (k *logKeys) read(tx *bbolt.Tx, fileSize int64) error {
+	if fileSize < tx.Size() {
+		return fmt.Errorf("it has %d of its %d bytes", fileSize, tx.Size())
 	}
+	// The names of the buckets are those of raft-boltdb.
+	if err := forEachKey(tx.Bucket([]byte("conf")), func(key []byte) { k.stable[string(key)] = true }); err != nil {
+		return err
+	}
+	return forEachKey(tx.Bucket([]byte("logs")), k.addEntry)
+}
+
+func forEachKey(bucket *bbolt.Bucket, visit func(key []byte)) error {
+	if bucket == nil {
+		return nil
+	}
+	var previous []byte
 	cursor := bucket.Cursor()
 	for key, _ := cursor.First(); key != nil; key, _ = cursor.Next() {
+		if bytes.Compare(previous, key) >= 0 {
+			return errors.New("its keys are out of order")
+		}
 		visit(key)
+		previous = key
 	}
+	return nil
 }
 
 func (k *logKeys) addEntry(key []byte) {

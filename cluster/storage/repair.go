@@ -4,19 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/raft"
 )
-
-const gapAdvice = "Restore the missing snapshot, or empty the data directory and let this node rejoin the cluster"
 
 // repairLog makes the log consistent with the newest snapshot, which may be nil.
 //
 // If the log entry at the snapshot's index has a different term than the snapshot, neither that entry nor any later one
 // was committed. The snapshot covers all earlier entries, so the whole log is deleted. Without this repair, Raft would
 // install the leader's snapshot repeatedly and never catch up (hashicorp/raft issue 697).
-func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, logger *slog.Logger) error {
+func repairLog(config Config, logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta) error {
+	logs = decodedLog{logs, filepath.Join(config.Dir, boltFile)}
+	logger := config.Logger
 	first, err := logs.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("cannot read the log: %w", err)
@@ -30,7 +31,7 @@ func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, 
 		covered = newest.Index
 	}
 	if first > covered+1 {
-		return fmt.Errorf("log entries are missing: the log begins at entry %d, but the newest snapshot ends at entry %d. %s", first, covered, gapAdvice)
+		return &DamageError{config.Dir, fmt.Errorf("log entries are missing: the log begins at entry %d, but the newest snapshot ends at entry %d", first, covered)}
 	}
 	if newest == nil {
 		return truncateStaleTail(logs, 0, 0, last, logger)
@@ -56,7 +57,7 @@ func repairLog(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta, 
 
 // checkNoGap returns an error if the repaired log lacks an entry after the newest snapshot, which would make Raft panic. Stale
 // entries below a snapshot that was removed hide such a gap from repairLog.
-func checkNoGap(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta) error {
+func checkNoGap(dir string, logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta) error {
 	last, err := logs.LastIndex()
 	if err != nil {
 		return fmt.Errorf("cannot read the log: %w", err)
@@ -66,7 +67,7 @@ func checkNoGap(logs raft.LogStore, runEnds []uint64, newest *raft.SnapshotMeta)
 			end = max(end, newest.Index)
 		}
 		if end < last && errors.Is(logs.GetLog(end+1, new(raft.Log)), raft.ErrLogNotFound) {
-			return fmt.Errorf("log entries are missing after entry %d, and no snapshot covers them. %s", end, gapAdvice)
+			return &DamageError{dir, fmt.Errorf("log entries are missing after entry %d, and no snapshot covers them", end)}
 		}
 	}
 	return nil
@@ -122,4 +123,21 @@ func truncateStaleTail(logs raft.LogStore, covered, coveredTerm, last uint64, lo
 	logger.Warn("truncated uncommitted entries left in the log by a failed write",
 		"first", keep+1, "last", last, "term", term)
 	return nil
+}
+
+// decodedLog reports an entry that cannot be decoded as damage.
+type decodedLog struct {
+	raft.LogStore
+	path string
+}
+
+func (l decodedLog) GetLog(index uint64, log *raft.Log) error {
+	err := l.LogStore.GetLog(index, log)
+	if err == nil && log.Index != index {
+		err = errors.New("the entry has another index")
+	}
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+		return &DamageError{l.path, err}
+	}
+	return err
 }

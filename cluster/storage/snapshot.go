@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -187,24 +188,32 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 	if newest == "" {
 		return nil, nil
 	}
-	const advice = "Fix the problem, or empty the data directory and let this node rejoin the cluster"
 	if len(metas) == 0 || metas[0].ID != newest {
-		return nil, fmt.Errorf("cannot read meta.json in the newest snapshot (%s). %s", newest, advice)
+		return nil, &DamageError{filepath.Join(s.dir, newest, "meta.json"), errors.New("it cannot be read")}
 	}
 	meta, plain, err := s.Open(newest)
 	if err != nil {
-		return nil, fmt.Errorf("the newest snapshot cannot be used: %w. %s", err, advice)
+		return nil, s.explainUnreadable(newest, err)
 	}
 	restoreErr := restore(plain)
 	_, err = io.Copy(io.Discard, plain)
 	if err := errors.Join(err, plain.Close()); err != nil {
-		return nil, fmt.Errorf("the newest snapshot (%s) cannot be opened: %w. %s", newest, err, advice)
+		return nil, s.explainUnreadable(newest, err)
 	}
 	if restoreErr != nil { // the file is intact, but its content was rejected
 		return nil, fmt.Errorf("the newest snapshot %s cannot be restored: %w", newest, restoreErr)
 	}
 	s.metrics.snapshotBytes.Set(float64(meta.Size))
 	return meta, nil
+}
+
+// explainUnreadable tells damage from a problem that the operator can correct without giving up the data.
+func (s *sealedSnapshots) explainUnreadable(name string, err error) error {
+	path := filepath.Join(s.dir, name, stateFile)
+	if errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, fs.ErrPermission) || errors.Is(err, errForeignFile) {
+		return fmt.Errorf("the newest snapshot (%s) cannot be used: %w. Fix the problem, or empty the data directory and let this node rejoin the cluster", path, err)
+	}
+	return &DamageError{path, err}
 }
 
 // newestSnapshotName returns the name of the newest snapshot directory, even if that directory is unreadable. It returns "" if

@@ -38,6 +38,8 @@ type Storage struct {
 	Snapshots raft.SnapshotStore
 
 	lock     *os.File
+	run      *runRecord
+	endRun   func()
 	bolt     *logFile
 	resealer *resealer
 	watchdog *watchdog
@@ -89,12 +91,16 @@ func DefaultSettings() Settings {
 	}
 }
 
-// Config configures Open. All fields except Reseal and Restore are required.
+// Config configures Open. Reseal, ForNode, Committed and Restore are optional.
 type Config struct {
 	Dir      string // the data directory
 	Keyring  *seal.Keyring
 	Identity seal.Identity
 	Reseal   bool // reseal data under the active key, at startup and after Keyring.Replace
+
+	// ForNode makes Open reject any damage, also where a restore could still use the rest, and count unclean exits.
+	ForNode   bool
+	Committed Position // from ReadCommitted; the directory of a node must still have this entry
 
 	// Restore is called by Open to load the newest snapshot, if there is one. The restored state must be discarded if
 	// Open fails.
@@ -122,9 +128,8 @@ type Config struct {
 // removes leftover temporary files, compacts raft.db if it is mostly empty, and repairs a log whose tail conflicts with
 // the newest snapshot or with earlier entries.
 //
-// Open returns an error if another process is using the directory, or if there is a gap between the newest snapshot and
-// the log. It also fails if the newest snapshot is damaged, belongs to another region or cluster, or is sealed with a
-// key that is not in the keyring. These errors explain how to fix the problem.
+// Open returns a *DamageError if the log or the newest snapshot has lost data. It also fails if another process is using the
+// directory, or if the snapshot belongs to another region or cluster, or is sealed with a key that is not in the keyring.
 func Open(config Config) (*Storage, error) {
 	if err := os.MkdirAll(filepath.Join(config.Dir, snapshotDirectory), 0o700); err != nil {
 		return nil, fmt.Errorf("open storage: %w", err)
@@ -133,7 +138,11 @@ func Open(config Config) (*Storage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open storage: %w", err)
 	}
-	s := &Storage{lock: lock, tally: new(logByteCounter), metrics: newMetrics()}
+	s := &Storage{lock: lock, run: new(runRecord), endRun: func() {}, tally: new(logByteCounter), metrics: newMetrics()}
+	if config.ForNode {
+		s.run = beginRun(config.Dir, time.Now(), config.Logger)
+		s.endRun = func() { _ = s.run.write(config.Dir, false) } // At worst, this exit counts as unclean.
+	}
 	nodeRing := config.Keyring
 	config.Keyring = nodeRing.Clone() // The storage layer needs its own copy; see resealer.
 	snapshots, err := s.openStores(config)
@@ -173,7 +182,7 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := readLogKeys(filepath.Join(config.Dir, boltFile), config.Settings.lockTimeout)
+	keys, err := readLogKeys(config)
 	if err != nil {
 		return nil, err
 	}
@@ -185,10 +194,15 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 		// Fail if the directory cannot be synced, because a crash could then lose raft.db and the vote stored in it.
 		return nil, err
 	}
-	if err := repairLog(s.bolt, keys.runEnds, newest, config.Logger); err != nil {
-		return nil, err
-	}
-	return snapshots, checkNoGap(s.bolt, keys.runEnds, newest)
+	return snapshots, catchDamage(filepath.Join(config.Dir, boltFile), func() error {
+		if err := repairLog(config, s.bolt, keys.runEnds, newest); err != nil {
+			return err
+		}
+		if err := checkNoGap(config.Dir, s.bolt, keys.runEnds, newest); err != nil || !config.ForNode {
+			return err
+		}
+		return checkIntact(config, newSealedLog(s.bolt, config.Keyring, config.Identity, nil, nil), s.bolt, newest)
+	})
 }
 
 // Close stops the background goroutines and closes the files. It must be called only once. It waits for calls in
@@ -209,6 +223,7 @@ func (s *Storage) closeFiles() error {
 	if s.bolt != nil {
 		err = s.bolt.Close()
 	}
+	s.endRun()
 	return errors.Join(err, s.lock.Close())
 }
 
@@ -256,4 +271,9 @@ func (s *Storage) NextIndexAndTerm() (index, term uint64, err error) {
 func (s *Storage) LogBytesSinceSnapshot() int64 { return s.tally.sinceSnapshot() }
 
 // Collectors returns the Prometheus collectors for the caller to register.
-func (s *Storage) Collectors() []prometheus.Collector { return s.metrics.collectors() }
+func (s *Storage) Collectors() []prometheus.Collector {
+	return append(s.metrics.collectors(), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "domicile_storage_unclean_exits",
+		Help: "Number of times in the last hour that this node started after its previous process had not shut down.",
+	}, func() float64 { return float64(s.UncleanExits()) }))
+}

@@ -425,6 +425,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected writes because the write queue is full."
           runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilequeuefull
+      - alert: DomicileNodeCrashes
+        expr: domicile_storage_unclean_exits > 2
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} exited {{ $value }} times in the last hour without shutting down."
+          runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilenodecrashes
+      - alert: DomicileClockWrong
+        expr: abs(domicile_cluster_clock_error_seconds) > 30
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from the other voters' by {{ $value | humanizeDuration }}.
+          runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domicileclockwrong
+      - alert: DomicileTimeAhead
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_time_ahead_seconds
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) > 60
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: The time of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} is {{ $value | humanizeDuration }} ahead of its clocks, so sign-ins fail.
+          runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domiciletimeahead
       - alert: DomicileClockSkew
         expr: abs(domicile_cluster_clock_offset_seconds) > 1
         for: 5m

@@ -256,7 +256,12 @@ tests:
       - {series: 'domicile_log_lines_dropped_total{instance="us-2"}', values: "1x75"}
       - {series: 'domicile_cluster_clock_offset_seconds{instance="us-1"}', values: "-2x10"}
       - {series: 'domicile_cluster_clock_offset_seconds{instance="us-2"}', values: "0.9x10"}
+      - {series: 'domicile_storage_unclean_exits{instance="us-1"}', values: "3x10"}
+      - {series: 'domicile_storage_unclean_exits{instance="us-2"}', values: "2x10"}
     alert_rule_test:
+      - {eval_time: 8m, alertname: DomicileNodeCrashes, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
+          exp_annotations: {summary: "us-1 exited 3 times in the last hour without shutting down.",
+            runbook_url: "file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilenodecrashes"}}]}
       - {eval_time: 8m, alertname: DomicileNodeNotReady, exp_alerts: [{exp_labels: {severity: ticket, instance: us-1},
           exp_annotations: {summary: "us-1 is not ready to serve requests. See its /readyz for the cause.",
             runbook_url: "file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilenodenotready"}}]}

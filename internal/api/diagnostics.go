@@ -27,6 +27,10 @@ type NodeDiagnostics struct {
 	Level       uint64 `json:"level" doc:"The level of the node's data."`
 	MaxLevel    uint64 `json:"max_level" doc:"The highest level that the node's release supports."`
 	ClockOffset *int64 `json:"clock_offset_ms,omitempty" doc:"How far the leader's time is ahead of the node's clock. Omitted if the node has no recent contact with a leader."`
+	ClockError  int64  `json:"clock_error_ms,omitempty" doc:"How far the node's clock is ahead of the median of the voters' clocks."`
+	TimeAhead   int64  `json:"time_ahead_ms,omitempty" doc:"How far the region's latest timestamp is ahead of the median of the voters' clocks."`
+
+	UncleanExits int `json:"unclean_exits,omitempty" doc:"How often in the last hour the node started after its previous process had not shut down."`
 
 	URL      string   `json:"url" doc:"The region's public URL in the node's configuration."`
 	LoginURL string   `json:"login_url"`

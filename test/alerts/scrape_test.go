@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"os"
@@ -38,7 +39,7 @@ type scrapedRegion struct {
 func startRegion(t *testing.T, o region.Options) scrapedRegion {
 	t.Helper()
 	configure := o.Configure
-	o.Binary = binary
+	o.Binary = cmp.Or(o.Binary, binary)
 	o.Configure = func(n int, c *config.Config) {
 		disk := t.TempDir()
 		check(t, syscall.Mount("tmpfs", disk, "tmpfs", 0, fmt.Sprintf("size=%d,mode=700", diskSize)))

@@ -57,6 +57,7 @@ type Status struct {
 	Level  uint64 `json:"level"`
 	Last   uint64 `json:"last"` // index of the last log entry
 
+	At         time.Time `json:"at"` // the ledger's latest timestamp
 	Divergence string    `json:"divergence"`
 	Compared   time.Time `json:"compared"`
 
@@ -114,10 +115,11 @@ func (n *Node) Start() error {
 
 // environment returns the environment of the node's next process. The caller must hold n.mu.
 func (n *Node) environment() []string {
+	env := append(os.Environ(), "DOMICILE_CLOCK_SHIFT_FILE="+n.clockShiftFile())
 	if n.hasNewKeys {
-		return append(os.Environ(), config.NewKeysVariable+"=1")
+		return append(env, config.NewKeysVariable+"=1")
 	}
-	return os.Environ()
+	return env
 }
 
 // Restore creates the data directory of a stopped node from a backup. The other nodes can then join it with empty directories.

@@ -26,7 +26,14 @@ func create(path string, fill func(*Dir) error) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := fill(d); err != nil {
+	// A directory that was in use before may be a repository, whose other files must stay visible to Git.
+	if entries, _ := os.ReadDir(path); len(entries) == 0 {
+		err = writeFile(d.file(".gitignore"), []byte("# This directory holds a region's keys.\n*\n"))
+	}
+	if err == nil {
+		err = fill(d)
+	}
+	if err != nil {
 		d.Close()
 		return nil, err
 	}

@@ -17,6 +17,7 @@ const (
 	clockWarning      = time.Second
 	clockFailure      = time.Minute // identity providers and applications begin to reject what the node signs
 	localClockWarning = 5 * time.Second
+	maxUncleanExits   = 2
 )
 
 func checkVoters(e *examination) string {
@@ -63,6 +64,10 @@ func checkMember(e *examination, m api.Member, voters int, hasLeader bool) {
 	var node api.NodeDiagnostics
 	if i := slices.IndexFunc(e.Diagnostics.Value.Nodes, func(n api.NodeDiagnostics) bool { return n.Node == m.Node }); i >= 0 {
 		node = e.Diagnostics.Value.Nodes[i]
+	}
+	if node.UncleanExits > maxUncleanExits {
+		e.add(Failed, m.Node, fmt.Sprintf("exited %d times in the last hour without shutting down", node.UncleanExits),
+			"See the node's log before each start, and the kernel's log for a lack of memory (docs/reference/alerts.md#domicilenodecrashes).")
 	}
 	switch {
 	case !isUp(m) && !hasLeader:
@@ -155,10 +160,25 @@ func checkVersions(e *examination) string {
 
 func checkClocks(e *examination) string {
 	const fix = "Synchronize the clocks of all nodes with NTP (docs/reference/alerts.md#domicileclockskew)."
-	var largest time.Duration
+	var largest, timeAhead time.Duration
 	for _, n := range e.nodes() {
+		timeAhead = max(timeAhead, time.Duration(n.TimeAhead)*time.Millisecond)
+	}
+	if timeAhead >= clockFailure {
+		e.add(Failed, wholeRegion, "the region's time is "+formatOffset(timeAhead)+" the voters' clocks, so sign-ins fail",
+			"See docs/reference/alerts.md#domiciletimeahead.")
+	}
+	for _, n := range e.nodes() {
+		if wrong := time.Duration(n.ClockError) * time.Millisecond; wrong.Abs() > cluster.ClockTolerance {
+			e.add(Failed, n.Node, "the clock is "+formatOffset(wrong)+" the other voters'",
+				"Synchronize the clock with NTP (docs/reference/alerts.md#domicileclockwrong).")
+			continue
+		}
 		if n.ClockOffset == nil {
 			e.add(Unknown, n.Node, "not checked: the node has no contact with a leader", "Repair the voters first.")
+			continue
+		}
+		if timeAhead >= clockFailure { // The offset would blame a correct clock.
 			continue
 		}
 		ahead := -time.Duration(*n.ClockOffset) * time.Millisecond

@@ -181,6 +181,16 @@ func TestExamine_cluster(t *testing.T) {
 
 		{"clock behind", 3, func(r *Report) { *r.node(2).ClockOffset = 3000 }, "warning clocks [us-2] the clock is 3 seconds behind"},
 		{"clock far ahead", 3, func(r *Report) { *r.node(2).ClockOffset = -300_000 }, "failed clocks [us-2] the clock is 5 minutes ahead"},
+		{
+			"clock against the majority", 3, func(r *Report) { r.node(2).ClockError, *r.node(2).ClockOffset = 7_200_000, -7_200_000 },
+			"failed clocks [us-2] the clock is 2 hours ahead of the other voters'",
+		},
+		{"region ahead of correct clocks", 3, func(r *Report) {
+			for i := 1; i <= 3; i++ {
+				r.node(i).TimeAhead, *r.node(i).ClockOffset = 7_200_000, 7_200_000
+			}
+		}, "failed clocks [] the region's time is 2 hours ahead of the voters' clocks"},
+		{"repeated crashes", 3, func(r *Report) { r.node(1).UncleanExits, r.node(2).UncleanExits = 2, 3 }, "failed voters [us-2] exited 3 times"},
 		{"no clock offset", 3, func(r *Report) { r.node(2).ClockOffset = nil }, "unknown clocks [us-2]"},
 		{"slow request", 3, func(r *Report) { r.Asked, r.Answered = now.Add(-time.Minute), now.Add(time.Minute) }, ""},
 		{

@@ -44,6 +44,7 @@ func (n *node) diagnose(uptime time.Duration, mail *mailProbeCache) api.NodeDiag
 	isOwnAddress := func(address string) bool { return address == n.cfg.Peer.Advertise }
 	d := api.NodeDiagnostics{
 		Uptime:                   int64(uptime.Seconds()),
+		UncleanExits:             n.cluster.UncleanExits(),
 		NotReady:                 status.Ready,
 		Level:                    status.Level,
 		MaxLevel:                 command.MaxLevel,
@@ -65,6 +66,9 @@ func (n *node) diagnose(uptime time.Duration, mail *mailProbeCache) api.NodeDiag
 	}
 	if status.LastContact >= 0 && status.LastContact < maxClockOffsetAge {
 		d.ClockOffset = new(status.ClockOffset.Milliseconds())
+	}
+	if clock := n.cluster.Clock(); clock.IsCompared {
+		d.ClockError, d.TimeAhead = clock.Error.Milliseconds(), n.cluster.TimeAhead().Milliseconds()
 	}
 	for id, expires := range authorities.Expiries() {
 		d.Authorities = append(d.Authorities, api.CA{ID: id, Expires: expires.UTC()})

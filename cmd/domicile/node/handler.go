@@ -75,7 +75,7 @@ func newServices(
 		Language:             defaultEmailLanguage(cfg),
 		Backups:              backups,
 		Brand:                k.live.brand.Load,
-		Now:                  time.Now,
+		Now:                  wallClock,
 		Logger:               o.logger,
 		Registry:             o.registry,
 		Tracing:              o.tracing,
@@ -124,7 +124,7 @@ func newPhoneSender(cfg config.Config, k keys, agent string) (phone.Sender, erro
 	clientConfig := egressConfigForURL(cfg, egress.ToPhone, address, cfg.Phone.AllowPrivate)
 	clientConfig.TotalTimeout = 4 * time.Second
 	clientConfig.UserAgent = agent
-	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(clientConfig), time.Now)
+	return phone.NewWebhook(cfg.Phone.Webhook, k.phoneSecret, egress.New(clientConfig), wallClock)
 }
 
 // egressConfigForURL returns the HTTP client configuration for a URL that the operator configured. It allows the URL's

@@ -3,8 +3,6 @@ package node
 import (
 	"context"
 	"net/url"
-	"slices"
-	"time"
 
 	"domicile/admin/brand"
 	"domicile/cluster"
@@ -34,7 +32,7 @@ func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender
 	return mail.New(mail.Config{
 		Server: cfg.Mail.SMTP, Security: mail.Security(cfg.Mail.TLS), From: cfg.Mail.From, Region: region.Name,
 		Brand:    brand.Finder{Viewer: node, Region: k.live.brand.Load}.Find,
-		Username: cfg.Mail.Username, Password: k.mailPassword, OAuth: oauth, Now: time.Now,
+		Username: cfg.Mail.Username, Password: k.mailPassword, OAuth: oauth, Now: wallClock,
 	})
 }
 
@@ -70,17 +68,17 @@ func newScheduler(
 	region, _ := cfg.ToDirectoryRegions()
 	identity := k.credentials.Identity()
 	clusterIdentity := state.Identity{Region: identity.Region, Cluster: identity.Cluster}
-	o.registry.MustRegister(jobs.NewGauges(node, time.Now, cfg.Metrics.OmitHealthy))
+	o.registry.MustRegister(jobs.NewGauges(node, wallClock, cfg.Metrics.OmitHealthy))
 	return jobs.New(jobs.Deps{
 		Viewer:    node,
 		Proposer:  node,
-		IsLeader:  func() bool { return isLeader(node) },
+		IsLeader:  node.MayRunJobs,
 		Quiet:     node.IsQuiet,
 		Mailer:    sender,
 		Operators: cfg.Mail.Operators,
 		Region:    region,
 		Language:  defaultEmailLanguage(cfg),
-		Now:       time.Now,
+		Now:       wallClock,
 		Logger:    o.logger,
 		Metrics:   jobs.NewMetrics(o.registry),
 		Logout:    s.Apps.DeliverLogout,
@@ -97,12 +95,8 @@ func newScheduler(
 		Refresh:    s.SignIn.RefreshProviders,
 		Backup:     backups.newJob(cfg, o, node, s.Console),
 		NewKey: func(use directory.KeyUse, expect string) (*command.PutSigningKey, error) {
-			key, err := oidc.NewSigningKey(k.keyring, clusterIdentity, time.Now(), use, expect)
+			key, err := oidc.NewSigningKey(k.keyring, clusterIdentity, wallClock(), use, expect)
 			return &key, err
 		},
 	}), nil
-}
-
-func isLeader(node *cluster.Node) bool {
-	return slices.ContainsFunc(node.Members(), func(m directory.Member) bool { return m.Self && m.Leader })
 }

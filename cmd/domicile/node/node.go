@@ -194,7 +194,7 @@ func (n *node) status() status {
 func clusterConfig(cfg config.Config, k keys) cluster.Config {
 	c := cluster.Config{
 		DataDir: cfg.DataDir, Listen: cfg.Peer.Listen, Advertise: cfg.Peer.Advertise, Seeds: cfg.Peer.Seeds,
-		BootstrapExpect: cfg.Peer.BootstrapExpect, Credentials: k.credentials, Keyring: k.keyring,
+		BootstrapExpect: cfg.Peer.BootstrapExpect, Credentials: k.credentials, Keyring: k.keyring, Now: wallClock,
 	}
 	if cfg.Dev && os.Getenv(config.NewKeysVariable) != "" {
 		c.Timing.Listen = time.Nanosecond

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,11 +21,12 @@ func Restore(
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
+	giveBack := keepOwner(cfg.DataDir)
 	summary, err := cluster.Restore(ctx, clusterCfg, backup)
 	if err != nil {
-		return summary, fmt.Errorf("%s: %w", name, err)
+		err = fmt.Errorf("%s: %w", name, err)
 	}
-	return summary, nil
+	return summary, errors.Join(err, giveBack())
 }
 
 // RestoreFromDataDir creates the configured node's data directory from the data directory of a surviving node. See
@@ -36,7 +38,9 @@ func RestoreFromDataDir(
 	if err != nil {
 		return storage.BackupSummary{}, err
 	}
-	return cluster.RestoreData(ctx, clusterCfg, dir, confirm)
+	giveBack := keepOwner(cfg.DataDir)
+	summary, err := cluster.RestoreData(ctx, clusterCfg, dir, confirm)
+	return summary, errors.Join(err, giveBack())
 }
 
 func loadClusterConfig(ctx context.Context, cfg config.Config, logger *slog.Logger) (cluster.Config, error) {
