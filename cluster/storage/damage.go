@@ -21,8 +21,8 @@ type DamageError struct {
 }
 
 func (e *DamageError) Error() string {
-	return fmt.Sprintf("%s is damaged: %v. If a majority of the voters is intact, move the whole data directory aside and start this node "+
-		"with an empty one, so that it rejoins. Otherwise, restore the region (docs/operate/troubleshooting.md#a-damaged-data-directory)",
+	return fmt.Sprintf("%s is damaged: %v. If a majority of the voters is intact, move the whole data directory aside, and let this node "+
+		"rejoin the cluster with an empty one. Otherwise, restore the region (docs/operate/troubleshooting.md#a-damaged-data-directory)",
 		e.Path, e.Cause)
 }
 

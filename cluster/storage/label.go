@@ -26,6 +26,9 @@ const (
 // errForeignFile means that a file belongs to another region or cluster. It is returned before anything is decrypted.
 var errForeignFile = errors.New("file belongs to another region or cluster")
 
+// errUnknownFormat means that a file may be intact, but needs another release.
+var errUnknownFormat = errors.New("unknown format")
+
 // label is the plaintext header of a sealed file. It is the file's first line, so an operator can view it with `head
 // -1`. It is also the additional authenticated data (AAD) for the rest of the file, so it cannot be altered. For
 // example:
@@ -73,8 +76,8 @@ func readLabel(r io.Reader, kind string) (l label, line []byte, err error) {
 	}
 	format, body, _ := strings.Cut(string(rest), " ")
 	if format != fmt.Sprint(labelFormat) {
-		return label{}, nil, fmt.Errorf("the %s file uses format version %q, but this release supports only version %d. Use the release that wrote the file, or a newer one",
-			kind, format, labelFormat)
+		return label{}, nil, fmt.Errorf("%w: the %s file uses format version %q, but this release supports only version %d. Use the release that wrote the file, or a newer one",
+			errUnknownFormat, kind, format, labelFormat)
 	}
 	if err := json.Unmarshal([]byte(body), &l); err != nil {
 		return label{}, nil, fmt.Errorf("%w: the header line of the %s file is damaged: %w", seal.ErrNotAuthentic, kind, err)

@@ -210,7 +210,7 @@ func (s *sealedSnapshots) readNewest(restore func(io.Reader) error) (*raft.Snaps
 // explainUnreadable tells damage from a problem that the operator can correct without giving up the data.
 func (s *sealedSnapshots) explainUnreadable(name string, err error) error {
 	path := filepath.Join(s.dir, name, stateFile)
-	if errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, fs.ErrPermission) || errors.Is(err, errForeignFile) {
+	if errors.Is(err, seal.ErrUnknownKey) || errors.Is(err, fs.ErrPermission) || errors.Is(err, errForeignFile) || errors.Is(err, errUnknownFormat) {
 		return fmt.Errorf("the newest snapshot (%s) cannot be used: %w. Fix the problem, or empty the data directory and let this node rejoin the cluster", path, err)
 	}
 	return &DamageError{path, err}
