@@ -17,6 +17,8 @@ const ClockTolerance = 30 * time.Second
 type Clock struct {
 	// Median is the median of the known clocks of the voters. Of two, it is the earlier.
 	Median time.Time
+	// LaterMedian differs from Median only for an even number of clocks. It is the one to use where a clock that is behind does harm.
+	LaterMedian time.Time
 	// Error is how far the node's clock is ahead of Median.
 	Error time.Duration
 	// IsContradicted reports that a majority of all voters agree on another time.
@@ -64,7 +66,7 @@ func (v *voterClocks) compare(own time.Time, elapsed time.Duration) Clock {
 			against++
 		}
 	}
-	c := Clock{Median: median, Error: own.Sub(median), IsCompared: responded >= v.quorum}
+	c := Clock{Median: median, LaterMedian: clocks[len(clocks)/2], Error: own.Sub(median), IsCompared: responded >= v.quorum}
 	c.IsContradicted = c.isDoubtful() && against >= v.quorum
 	return c
 }

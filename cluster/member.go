@@ -50,6 +50,7 @@ type membership struct {
 	// compareVoters starts a comparison of the voters' running checksums.
 	compareVoters   func()
 	hasSameChecksum func(context.Context, raft.Server) bool
+	clock           func() Clock
 	startOver       func() error
 	confirmed       *confirmationTracker
 	calls           *memberCalls

@@ -313,6 +313,7 @@ func (n *Node) initComponents(joining bool) {
 		disputedAt:      n.divergence.disputedAt.Load,
 		compareVoters:   n.divergence.requestPoll,
 		hasSameChecksum: n.hasSameChecksum,
+		clock:           n.Clock,
 		confirmed:       &n.confirmed,
 		startOver:       n.startOver,
 		calls:           &n.calls,

@@ -128,7 +128,7 @@ func (m *membership) findLeadershipBlocker(ctx context.Context, server raft.Serv
 	switch {
 	case problem == "" && p.unwritable:
 		return "has a full or stalled disk"
-	case problem == "" && p.doubtsClock:
+	case problem == "" && p.doubtsClock && (p.unready || m.clock().isDoubtful()): // Of two clocks, the one in doubt may be right.
 		return "has a clock that differs from the other voters'"
 	}
 	return problem

@@ -44,7 +44,7 @@ func (n *Node) surveyLoop(ctx context.Context) {
 }
 
 func (n *Node) survey(ctx context.Context, server raft.Server) {
-	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout*9/10) // A call that waits longer would close the shared connection.
 	defer cancel()
 	// A response that has waited, as during a pause of this process, shows an outdated time.
 	asked := time.Now()
@@ -57,9 +57,13 @@ func (n *Node) survey(ctx context.Context, server raft.Server) {
 // Clock compares this node's clock with the voters'. It never blocks.
 func (n *Node) Clock() Clock { return n.clocks.read() }
 
-// TimeAhead returns how far the ledger's latest timestamp is ahead of the median of the voters' clocks, or 0 if it is not.
+// TimeAhead returns how far the ledger's latest timestamp is ahead of the voters' clocks, or 0 if it is not known to be.
 func (n *Node) TimeAhead() time.Duration {
-	return max(0, n.fsm.View().Timestamp().UTC().Sub(n.Clock().Median))
+	clock := n.Clock()
+	if !clock.IsCompared {
+		return 0
+	}
+	return max(0, n.fsm.View().Timestamp().UTC().Sub(clock.LaterMedian))
 }
 
 // MayRunJobs reports whether this node is the leader, and can trust its clock. Jobs delete what that clock calls expired.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
@@ -37,6 +38,14 @@ func catchDamage(path string, read func() error) (err error) {
 		}
 	}()
 	return read()
+}
+
+// explainOpenError tells a file that bbolt rejects from one that the system cannot open.
+func explainOpenError(path string, err error) error {
+	if _, isSystemError := errors.AsType[syscall.Errno](err); isSystemError {
+		return fmt.Errorf("open %s: %w", path, err)
+	}
+	return &DamageError{path, err}
 }
 
 // checkMetaPages reports a meta page that has been overwritten. bbolt would silently use the other one, and so lose the last write. A

@@ -52,6 +52,9 @@ func (f *fixture) wantDamage(t *testing.T, err error) {
 func TestOpen_refusesDamagedLogOrHasEveryEntry(t *testing.T) {
 	const entries = 20
 	f := newFixture(t)
+	if _, _, err := LoadNodeFile(f.dir, f.id); err != nil {
+		t.Fatal(err)
+	}
 	intact, pageSize, refused := f.storeTerm(t, entries), os.Getpagesize(), 0
 	for start := 0; start < len(bytes.TrimRight(intact, "\x00")); start += pageSize {
 		zeroed := bytes.Clone(intact)
@@ -60,6 +63,9 @@ func TestOpen_refusesDamagedLogOrHasEveryEntry(t *testing.T) {
 			t.Run(fmt.Sprint(kind, " page ", start/pageSize), func(t *testing.T) {
 				if err := os.WriteFile(filepath.Join(f.dir, boltFile), content, 0o600); err != nil {
 					t.Fatal(err)
+				}
+				if err := CheckDataDir(f.dir, f.ring, f.id); err != nil { // The systemd unit runs this check first.
+					f.wantDamage(t, err)
 				}
 				s, err := f.openForNode(Position{})
 				if err != nil {

@@ -72,14 +72,14 @@ func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity
 	}
 	defer file.Close()
 	found, line, err := readLabel(file, labelSnapshot)
+	if err == nil {
+		err = found.checkIdentity(id)
+	}
+	if err == nil {
+		_, err = newSnapshotBox(keyring, id).NewReader(file, line)
+	}
 	if err != nil {
-		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
-	}
-	if err := found.checkIdentity(id); err != nil {
-		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
-	}
-	if _, err := newSnapshotBox(keyring, id).NewReader(file, line); err != nil {
-		return fmt.Errorf("cannot inspect the newest snapshot: %w", err)
+		return snapshots.explainUnreadable(newest, err)
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func checkCanDecryptSnapshot(dir string, keyring *seal.Keyring, id seal.Identity
 // checkCanDecryptLog checks that the last log entry can be decrypted. It skips the check if a running node has locked the log.
 func checkCanDecryptLog(dir string, keyring *seal.Keyring, id seal.Identity) error {
 	path := filepath.Join(dir, boltFile)
-	if _, err := os.Stat(path); err != nil {
+	if file, err := os.Stat(path); err != nil || file.Size() == 0 { // Only Open can tell whether an empty log has lost anything.
 		return err
 	}
 	store, err := raftboltdb.New(raftboltdb.Options{
@@ -97,12 +97,15 @@ func checkCanDecryptLog(dir string, keyring *seal.Keyring, id seal.Identity) err
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("open %s: %w", path, err)
+		return explainOpenError(path, err)
 	}
 	defer store.Close()
 	last, err := store.LastIndex()
 	if err != nil || last == 0 {
 		return err
 	}
-	return newSealedLog(store, keyring, id, nil, nil).GetLog(last, new(raft.Log))
+	if err = newSealedLog(store, keyring, id, nil, nil).GetLog(last, new(raft.Log)); err != nil && !errors.Is(err, seal.ErrUnknownKey) {
+		return &DamageError{path, err}
+	}
+	return err
 }

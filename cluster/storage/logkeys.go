@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -35,14 +34,10 @@ func readLogKeys(config Config) (logKeys, error) {
 	}
 	return keys, catchDamage(path, func() error {
 		db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: config.Settings.lockTimeout})
-		_, isSystemError := errors.AsType[syscall.Errno](err)
-		switch {
-		case errors.Is(err, bolterrors.ErrTimeout):
+		if errors.Is(err, bolterrors.ErrTimeout) {
 			return newInUseError(path, config.Settings.lockTimeout)
-		case isSystemError:
-			return fmt.Errorf("open %s: %w", path, err)
-		case err != nil:
-			return &DamageError{path, err}
+		} else if err != nil {
+			return explainOpenError(path, err)
 		}
 		defer db.Close()
 		if err := db.View(func(tx *bbolt.Tx) error { return keys.read(tx, file.Size()) }); err != nil {

@@ -99,7 +99,7 @@ func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string, hasCrea
 		read.groups[id] = &group{members: map[string]bool{account.ID: true}}
 	}
 	switch p := newPlanner(r.snapshot, read, r.now()); {
-	case hasCreated && p.users[id] != nil, !hasCreated && p.planNewcomer(account):
+	case hasCreated && p.users[id] != nil && p.hasAccess(p.users[id]), !hasCreated && p.planNewcomer(account):
 		p.planMemberships(account)
 		return r.apply(ctx, &p.plan)
 	case p.awaitsFullRun(account):

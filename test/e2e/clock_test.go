@@ -19,6 +19,7 @@ func TestClock_ofOneLeaderDoesNotStopSignIns(t *testing.T) {
 	f := newFixture(t, r, ada)
 	id := f.provisionUser(t, r.Nodes[0], ada)
 	for _, ahead := range []time.Duration{2*time.Hour + 12*time.Minute, 400 * 24 * time.Hour} {
+		time.Sleep(3 * time.Second) // The nodes ask each other for their clocks once a second.
 		wrong, err := r.AwaitLeader(t.Context())
 		mustSucceed(t, err)
 		mustSucceed(t, wrong.ShiftClock(ahead))

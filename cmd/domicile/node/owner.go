@@ -11,37 +11,43 @@ import (
 
 // keepOwner returns a function that gives the contents of a data directory to whoever owns it now, or its nearest existing parent.
 // The service cannot read what root has written there.
-func keepOwner(dir string) func() error {
-	info, err := os.Stat(dir)
-	for parent := dir; errors.Is(err, fs.ErrNotExist) && parent != filepath.Dir(parent); info, err = os.Stat(parent) {
-		parent = filepath.Dir(parent)
+//
+// It opens that directory at once, and follows no link out of it, because the owner could replace any part of the path meanwhile.
+func keepOwner(dir string) (giveBack func() error) {
+	existing, below := filepath.Clean(dir), "."
+	root, err := os.OpenRoot(existing)
+	for errors.Is(err, fs.ErrNotExist) && existing != filepath.Dir(existing) {
+		existing, below = filepath.Dir(existing), filepath.Base(existing)
+		root, err = os.OpenRoot(existing)
 	}
-	if err != nil || os.Geteuid() != 0 {
+	if err != nil { // The restore reports this.
 		return func() error { return nil }
 	}
-	owner := info.Sys().(*syscall.Stat_t)
 	return func() error {
-		if err := changeOwner(dir, int(owner.Uid), int(owner.Gid)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("cannot give %s to user %d: %w", dir, owner.Uid, err)
+		defer root.Close()
+		if err := giveToOwner(root, below); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("cannot give %s to the owner of %s: %w", dir, existing, err)
 		}
 		return nil
 	}
 }
 
-// changeOwner follows no link out of the directory, because its owner could replace any part of it.
-func changeOwner(dir string, uid, gid int) error {
-	root, err := os.OpenRoot(dir)
+func giveToOwner(root *os.Root, below string) error {
+	info, err := root.Stat(".")
 	if err != nil {
 		return err
 	}
-	defer root.Close()
-	return fs.WalkDir(root.FS(), ".", func(path string, _ fs.DirEntry, err error) error {
+	owner := info.Sys().(*syscall.Stat_t)
+	if os.Geteuid() != 0 || owner.Uid == 0 {
+		return nil
+	}
+	return fs.WalkDir(root.FS(), below, func(path string, _ fs.DirEntry, err error) error {
 		if path == "lost+found" {
 			return fs.SkipDir
 		}
 		if err != nil {
 			return err
 		}
-		return root.Lchown(path, uid, gid)
+		return root.Lchown(path, int(owner.Uid), int(owner.Gid))
 	})
 }
