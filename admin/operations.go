@@ -32,6 +32,7 @@ func (s *Service) regionOperations() []api.Handler {
 		api.Bind(do.TransferLeader, s.transferLeadership),
 		api.Bind(do.GetQuiet, s.getQuietMode),
 		api.Bind(do.EndQuiet, s.endQuietMode),
+		api.Bind(do.RepairTime, s.repairTime),
 		api.Bind(do.GetLastBackup, s.getLastBackup),
 		api.Bind(do.GetBackup, s.downloadBackup),
 		api.Bind(do.CreateBackup, s.createBackup),

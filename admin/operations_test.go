@@ -20,7 +20,7 @@ var operationsByAuthority = map[api.Authority]string{
 		deleteApplication rotateApplicationSecret finishApplicationRotation createConnection replaceConnection deleteConnection listProviders
 		returnConnectionRequest approveConnectionRequest disableConnectionRequest enableConnectionRequest reviewConnectionRequests
 		reviewRequests returnDirectorySync approveDirectorySync listMembers listRegionAudit saveRegionAudit createRole updateRole deleteRole
-		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet removeMember transferLeader getBackup getLastBackup createBackup
+		createKey listKeys listKeyDescendants revokeKey createConsoleLink allowMember keepMember getQuiet endQuiet repairTime removeMember transferLeader getBackup getLastBackup createBackup
 		listBackups previewRecovery recoverOrganization requestMove freezeMove unfreezeMove createArchive finishMove getDestination addArchivePart
 		listArchiveParts deleteArchiveParts importArchive getResidency saveResidency getKeyring getDiagnostics reseal exportRegionAudit
 		listFailingOrganizations listAllSuspectLinks updateLegacy

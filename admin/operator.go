@@ -24,6 +24,8 @@ type Operator interface {
 	// KeepDataOf resolves a divergence between nodes by keeping one node's data. The node is identified by ID or name.
 	// Use it when no majority of nodes agrees on the data.
 	KeepDataOf(ctx context.Context, id, actor string) error
+	// RepairTime sets the ledger's time back to the voters' clocks.
+	RepairTime(ctx context.Context, actor string) error
 	// WriteBackup writes an encrypted copy of view to w.
 	WriteBackup(w io.Writer, view *state.View) error
 }
@@ -57,6 +59,10 @@ func (s *Service) removeNode(ctx context.Context, call api.Call, _ api.None) (ap
 
 func (s *Service) resolveDivergence(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	return api.None{}, s.deps.Operator.KeepDataOf(ctx, call.ID, call.Caller.Actor)
+}
+
+func (s *Service) repairTime(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
+	return api.None{}, s.deps.Operator.RepairTime(ctx, call.Caller.Actor)
 }
 
 // transferLeadership transfers leadership to the node with the given ID or name. If neither is given, it picks any other

@@ -86,7 +86,7 @@ func TestSessionsPermission_allowsOnlyEndingSessions(t *testing.T) {
 func TestPermissions_restrictBackupAndNodeAccess(t *testing.T) {
 	const (
 		readsBackups = "getBackup getLastBackup listBackups"
-		writesNodes  = "allowMember keepMember listMembers removeMember transferLeader"
+		writesNodes  = "allowMember keepMember listMembers removeMember repairTime transferLeader"
 	)
 	allowedBy := func(permission string) (ids []string) {
 		for _, o := range protectedOperations() {

@@ -17,6 +17,7 @@ import (
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
 
@@ -55,8 +56,8 @@ type batcher struct {
 	identity      seal.Identity
 	limits        Limits
 	now           func() time.Time
-	appliedTime   func() directory.Time // returns the latest timestamp in the state
-	checkWritable func() error          // returns an error if this node cannot accept writes
+	view          func() *state.View // returns the applied state
+	checkWritable func() error       // returns an error if this node cannot accept writes
 	transfers     *raftfix.TransferWatch
 	logger        *slog.Logger
 	metrics       *metrics
@@ -65,6 +66,7 @@ type batcher struct {
 	inFlight      atomic.Int64  // number of entries in flight
 	pending       atomic.Int64  // number of accepted commands that have no result yet
 	lastTimestamp atomic.Int64  // latest timestamp assigned to an entry
+	lastRepair    atomic.Uint64 // seq of the latest repair of the time when lastTimestamp was assigned
 
 	mu     sync.Mutex
 	queue  []*proposal // guarded by mu
@@ -134,7 +136,10 @@ func (b *batcher) run(ctx context.Context) {
 				break
 			}
 			b.inFlight.Add(1)
-			future := b.raft.Apply(b.encode(batch), 0)
+			view := b.view()
+			at := b.assignTimestamp(view)
+			b.announceJump(view, at)
+			future := b.raft.Apply(b.encode(batch, at), 0)
 			entries.Go(func() {
 				b.deliverResults(ctx, batch, future)
 				b.inFlight.Add(-1)
@@ -180,28 +185,52 @@ func (b *batcher) nextBatch() []*proposal {
 	return live
 }
 
-func (b *batcher) encode(batch []*proposal) []byte {
+func (b *batcher) encode(batch []*proposal, at directory.Time) []byte {
 	commands := make([][]byte, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command
 		b.metrics.queueSeconds.Observe(time.Since(p.queued).Seconds())
 	}
 	b.metrics.batchCommands.Observe(float64(len(batch)))
-	entry := command.Entry{Region: b.identity.Region, Cluster: b.identity.Cluster, At: b.assignTimestamp(), Commands: commands}
+	entry := command.Entry{Region: b.identity.Region, Cluster: b.identity.Cluster, At: at, Commands: commands}
 	return entry.Encode()
+}
+
+// announceJump proposes an entry that delays deletions, if the next entry's timestamp is a jump. Nobody waits for its result, because
+// the next entry cannot be committed without it.
+func (b *batcher) announceJump(view *state.View, next directory.Time) {
+	if !view.IsTimeJump(next) {
+		return
+	}
+	at := view.Timestamp() + 1
+	b.logger.Warn("the region's time jumps by more than a week, so deletions wait for a day", "from", at.UTC(), "to", next.UTC())
+	c := command.Command{
+		RequestID: seal.NewRequestID(), Deadline: at + directory.Time(requestLifetime.Microseconds()), Actor: directory.ActorRegion,
+		Payload: &command.NoteTimeJump{To: next},
+	}
+	entry := command.Entry{Region: b.identity.Region, Cluster: b.identity.Cluster, At: at, Commands: [][]byte{c.Encode()}}
+	b.raft.Apply(entry.Encode(), 0)
 }
 
 // assignTimestamp returns the timestamp for the next entry. This is the current time, adjusted to be later than the
 // timestamps of all earlier entries, including entries from previous leaders. Only run may call this method.
-func (b *batcher) assignTimestamp() directory.Time {
-	at := b.ledgerTime()
+func (b *batcher) assignTimestamp(view *state.View) directory.Time {
+	at := b.timeAfter(view)
 	b.lastTimestamp.Store(int64(at))
+	b.lastRepair.Store(view.LatestTimeRepair().Seq)
 	return at
 }
 
 // ledgerTime returns the timestamp that this node would assign to an entry now.
-func (b *batcher) ledgerTime() directory.Time {
-	return max(directory.Time(b.now().UnixMicro()), directory.Time(b.lastTimestamp.Load())+1, b.appliedTime()+1)
+func (b *batcher) ledgerTime() directory.Time { return b.timeAfter(b.view()) }
+
+// timeAfter ignores a timestamp that this node assigned before the latest repair, which would undo that repair.
+func (b *batcher) timeAfter(view *state.View) directory.Time {
+	at := max(directory.Time(b.now().UnixMicro()), view.Timestamp()+1)
+	if b.lastRepair.Load() != view.LatestTimeRepair().Seq {
+		return at
+	}
+	return max(at, directory.Time(b.lastTimestamp.Load())+1)
 }
 
 // deliverResults waits for an entry to be applied and delivers the result of each of its commands.

@@ -14,6 +14,7 @@ import (
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/fsm/wire"
 )
 
@@ -76,15 +77,30 @@ func TestBatcher_delaysPartialBatchWhileEntryIsInFlight(t *testing.T) {
 // Timestamps keep increasing even if a leader's clock is behind its predecessor's.
 func TestBatcher_timestampsAlwaysIncrease(t *testing.T) {
 	clock := time.UnixMicro(1_000)
-	applied := directory.Time(5_000)
-	b := &batcher{now: func() time.Time { return clock }, appliedTime: func() directory.Time { return applied }}
-	first, second := b.assignTimestamp(), b.assignTimestamp()
+	s := state.New(state.Identity{})
+	s.BeginEntry(5_000)
+	view := s.Publish()
+	b := &batcher{now: func() time.Time { return clock }}
+	first, second := b.assignTimestamp(view), b.assignTimestamp(view)
 	if first != 5_001 || second != 5_002 {
 		t.Errorf("timestamps are %d and %d, want 5001 and 5002", first, second)
 	}
 	clock = time.UnixMicro(9_000)
-	if third := b.assignTimestamp(); third != 9_000 {
+	if third := b.assignTimestamp(view); third != 9_000 {
 		t.Errorf("timestamp is %d, want the clock's time 9000", third)
+	}
+}
+
+func TestBatcher_forgetsTimestampsFromBeforeARepair(t *testing.T) {
+	const now, future directory.Time = 1_000, 1_000_000_000
+	s := state.New(state.Identity{})
+	s.BeginEntry(future)
+	b := &batcher{now: now.UTC}
+	b.assignTimestamp(s.Publish())
+	s.NextSeq()
+	s.RepairTime(now)
+	if first, second := b.assignTimestamp(s.Publish()), b.assignTimestamp(s.Publish()); first != now+1 || second != now+2 {
+		t.Errorf("timestamps are %d and %d, want %d and %d", first, second, now+1, now+2)
 	}
 }
 

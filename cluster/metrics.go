@@ -137,6 +137,12 @@ func (n *Node) newStateGauges() []prometheus.Collector {
 		}),
 		gauge("time_ahead_seconds", "How far the ledger's latest timestamp is ahead of the median of the voters' clocks, or 0.",
 			func() float64 { return n.TimeAhead().Seconds() }),
+		gauge("deletions_delayed", "1 while deletions wait because the ledger's time has jumped by more than a week.", func() float64 {
+			if n.DeletionsDelayedUntil() != nil {
+				return 1
+			}
+			return 0
+		}),
 		gauge("certificate_expiry_timestamp_seconds", "Time when the node's certificate expires.", func() float64 {
 			_ = n.config.Credentials.Refresh() // On error, the current certificate remains in use.
 			return float64(n.config.Credentials.NotAfter().Unix())

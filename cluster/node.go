@@ -267,7 +267,7 @@ func (n *Node) initComponents(joining bool) {
 	n.batcher = &batcher{
 		raft: n.raft, identity: n.identity, limits: n.config.Limits,
 		now:           func() time.Time { return n.Clock().trustedTime() },
-		appliedTime:   func() directory.Time { return n.fsm.View().Timestamp() },
+		view:          n.fsm.View,
 		checkWritable: n.checkWritable,
 		transfers:     n.watchTransfers(maxWriteRejection),
 		logger:        n.logger, metrics: n.metrics,

@@ -225,6 +225,8 @@ var auditEvents = map[string]string{
 	"team.changed":                       "{actor} saved the team {subject}",
 	"team.deleted":                       "{actor} deleted the team {subject}",
 	"team.reference_id_changed":          "{actor} changed the reference ID of the team {subject}",
+	"time.jumped":                        "{actor} delayed deletions because the region’s time jumped to {subject}",
+	"time.repaired":                      "{actor} set the region’s time back from {subject}",
 	"token.created":                      "{actor} created the SCIM token {subject}",
 	"token.revoked":                      "{actor} revoked the SCIM token {subject}",
 	"user.blocked":                       "{actor} blocked {subject}",

@@ -187,6 +187,9 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindNoteNewIDs:    orgHandler(noteNewIDs),
 
 	command.KindAnswerGoogleQuestion: orgHandler(answerGoogleQuestion),
+
+	command.KindRepairTime:   typedHandler(repairTime),
+	command.KindNoteTimeJump: typedHandler(recordTimeJump),
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.
@@ -226,7 +229,8 @@ func (f *FSM) applyCommand(c *command.Command) (command.Result, error) {
 	}
 	result.Seq, result.Error = tx.seq, refusal
 	if refusal == nil || refusal.Kind != directory.KindExpired {
-		f.state.StoreResult(dedup.Result{ID: c.RequestID, Deadline: c.Deadline, Result: tx.encodeResultForRetry(result)})
+		deadline := min(c.Deadline, tx.now+maxDeadline) // The command may have set the time back.
+		f.state.StoreResult(dedup.Result{ID: c.RequestID, Deadline: deadline, Result: tx.encodeResultForRetry(result)})
 	}
 	return result, nil
 }

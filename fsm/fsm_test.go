@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"math/rand/v2"
@@ -112,8 +113,7 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 		e := command.Entry{Region: region, Cluster: cluster, At: l.now, Commands: [][]byte{good.Encode()}}
 		return e.Encode()
 	}
-	unknown := good.Encode()
-	unknown[0] = 127
+	unknown := append(binary.AppendUvarint(nil, 1000), good.Encode()[1:]...)
 	level := l.newCommand("", &command.RaiseLevel{Level: command.MaxLevel + 1})
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now, Commands: [][]byte{unknown}}
 	for name, c := range map[string]struct {
@@ -122,7 +122,7 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 	}{
 		"other region":  {foreign("us", testIdentity.Cluster), "another region"},
 		"other cluster": {foreign(testIdentity.Region, "cluster-2"), "another region or cluster"},
-		"unknown kind":  {entry.Encode(), "kind 127 is unknown"},
+		"unknown kind":  {entry.Encode(), "kind 1000 is unknown"},
 		"newer level":   {l.encodeEntry(level), "run a newer release"},
 		"not an entry":  {[]byte("\x07"), "malformed"},
 		"empty":         {nil, "malformed"},

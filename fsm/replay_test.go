@@ -232,6 +232,9 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "select_google_2",
 		"begin_google_run_4", "answer_google_question", "begin_google_run_5", "report_google_run_2",
 	}},
+	{"replay_25_time", false, []string{
+		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
+	}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -62,6 +62,12 @@ func (c *FakeCluster) SetDivergence(name string, divergence directory.Divergence
 	c.members[slices.IndexFunc(c.members, func(m directory.Member) bool { return m.Node == name })].Divergence = divergence
 }
 
+// RepairTime implements admin.Operator. The fake's time is never ahead.
+func (*FakeCluster) RepairTime(context.Context, string) error {
+	return directory.Errorf(directory.KindConflict, "",
+		"the region's time is not ahead of the voters' clocks; if the clocks are wrong, correct them first")
+}
+
 // KeepDataOf implements admin.Operator. It clears the given node's divergence state and marks all other diverged nodes
 // as excluded.
 func (c *FakeCluster) KeepDataOf(_ context.Context, id, _ string) error {

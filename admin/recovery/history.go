@@ -23,7 +23,7 @@ func (p *planner) isAfterBackup(seq uint64, at directory.Time) bool {
 // other rows.
 func (p *planner) auditRowsSinceBackup(subjectsAndEvents ...string) iter.Seq[*directory.AuditRow] {
 	from := p.then.region.Seq() + 1
-	for row := range p.now.FindOldestAuditRows(state.LogQuery{Since: p.then.region.Timestamp() + 1}) {
+	for row := range p.now.FindOldestAuditRows(state.LogQuery{Since: p.now.region.EarliestTimeAfter(p.then.region) + 1}) {
 		from = min(from, row.Seq)
 		break
 	}
@@ -174,5 +174,5 @@ func (p *planner) findLeaverEmails() *leaverEmails {
 
 // wasErasedSinceBackup reports whether a user with the given email address was erased after the backup.
 func (p *planner) wasErasedSinceBackup(address string) bool {
-	return p.now.region.IsNameErasedSince(p.now.Organization, address, p.then.region.Timestamp())
+	return p.now.region.IsNameErasedSince(p.now.Organization, address, p.now.region.EarliestTimeAfter(p.then.region))
 }

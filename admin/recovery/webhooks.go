@@ -33,7 +33,7 @@ func (p *planner) restoreWebhooks() {
 // staleCursor returns the cursor for a restored webhook. If the region was restored too, rows that are newer than the backup can have
 // lower seqs than the webhook's cursor, although the webhook has not had them.
 func (p *planner) staleCursor(old *directory.Webhook) directory.EventPosition {
-	seq, newer := min(old.Cursor.Seq, p.now.region.Seq()), state.LogQuery{Since: p.then.region.Timestamp() + 1}
+	seq, newer := min(old.Cursor.Seq, p.now.region.Seq()), state.LogQuery{Since: p.now.region.EarliestTimeAfter(p.then.region) + 1}
 	for row := range p.now.FindOldestAuditRows(newer) {
 		seq = min(seq, row.Seq)
 		break

@@ -51,6 +51,9 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	if view.BootstrappedAt() != 0 {
 		l.Founded, since = view.BootstrappedAt().UTC(), view.BootstrappedAt()
 	}
+	if repair := view.LatestTimeRepair(); repair.Seq != 0 { // The ledger may have been founded while the clocks were ahead.
+		since = min(since, repair.To)
+	}
 	l.Since = since.UTC()
 	// The audit row for the restore eventually expires. By then, the restored ledger has its own backups, so the row is
 	// no longer needed.

@@ -27,6 +27,7 @@ type Config struct {
 	Retention Retention
 	Take      WriteFunc
 	IsLeader  func() bool
+	MayDelete func() bool // reports whether Now may decide which backups have expired; nil means that it always may
 	Now       func() time.Time
 	Logger    *slog.Logger
 }
@@ -188,6 +189,9 @@ func (s *Scheduler) prune(ctx context.Context, lineage Lineage) error {
 		} else if b.At.Unix() != s.lastVerified.Load() {
 			names = append(names, b.Name)
 		}
+	}
+	if s.MayDelete != nil && !s.MayDelete() { // This comes last, because the clock may have jumped during the selection.
+		return nil
 	}
 	for _, name := range names {
 		if err := s.Location.Delete(ctx, name); err != nil && !errors.Is(err, fs.ErrNotExist) {

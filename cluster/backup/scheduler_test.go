@@ -307,3 +307,19 @@ func TestScheduler_continuesAfterBackupWithFutureTime(t *testing.T) {
 		t.Errorf("%d scheduled backups were taken in three hours; files: %q", f.taken-1, files)
 	}
 }
+
+func TestScheduler_takesButDeletesNoBackupsWhileDeletionsWait(t *testing.T) {
+	f, backups := newRegionWithBackups(t)
+	mayDelete := false
+	f.MayDelete = func() bool { return mayDelete }
+	f.now = f.now.Add(400 * day)
+	f.runForHours(t, 1)
+	if names := f.listFileNames(t); len(names) <= len(backups) || !slices.Contains(names, backups[0]) {
+		t.Errorf("the location has %v, want more than %v", names, backups)
+	}
+	mayDelete = true
+	f.runForHours(t, 1)
+	if slices.Contains(f.listFileNames(t), backups[0]) {
+		t.Error("the expired backup is kept")
+	}
+}

@@ -447,6 +447,15 @@ groups:
         annotations:
           summary: The time of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} is {{ $value | humanizeDuration }} ahead of its clocks, so sign-ins fail.
           runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domiciletimeahead
+      - alert: DomicileTimeJumped
+        expr: >-
+          max by (region, domicile_cluster) (domicile_cluster_deletions_delayed
+            * on (cluster, namespace, region, instance) group_left (domicile_cluster) domicile:node) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: The time of region {{ $labels.region }}{{ with $labels.domicile_cluster }} (cluster {{ . }}){{ end }} jumped by more than a week. Within a day, it deletes whatever has expired by that time.
+          runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domiciletimejumped
       - alert: DomicileClockSkew
         expr: abs(domicile_cluster_clock_offset_seconds) > 1
         for: 5m

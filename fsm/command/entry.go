@@ -22,7 +22,7 @@ const entryFormat = 1
 
 // Entry is a Raft log entry: a batch of commands with a common header. The Region and Cluster fields are checked before
 // any command is applied. The At field records when the leader proposed the entry. If the previous entry has a later
-// time, the FSM uses that time instead, so time never goes backward.
+// time, the FSM uses that time instead, so only RepairTime sets the time back.
 type Entry struct {
 	Region   string
 	Cluster  string

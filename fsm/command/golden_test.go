@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"flag"
@@ -160,9 +161,8 @@ func TestResult_golden(t *testing.T) {
 func TestDecode_rejectsMalformedInput(t *testing.T) {
 	c := sampleCommand(level1Samples[0])
 	encoded := c.Encode()
-	for _, kind := range []byte{0, 127} {
-		unknown := bytes.Clone(encoded)
-		unknown[0] = kind
+	for _, kind := range []uint64{0, 1000} {
+		unknown := append(binary.AppendUvarint(nil, kind), encoded[1:]...)
 		_, err := command.Decode(string(unknown))
 		if got, ok := errors.AsType[command.ErrUnknownKind](err); !ok || got.Kind != command.Kind(kind) {
 			t.Errorf("kind %d: error is %v, want ErrUnknownKind", kind, err)

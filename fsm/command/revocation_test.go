@@ -35,7 +35,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindConnectGoogle, command.KindDisconnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
 	command.KindBeginGoogleRun, command.KindReportGoogleRun,
 	command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
-	command.KindNoteNewIDs,
+	command.KindNoteNewIDs, command.KindNoteTimeJump,
 }
 
 func TestCommand_RevokesAccess(t *testing.T) {

@@ -51,6 +51,8 @@ var level25Samples = []command.Payload{
 	&command.NoteNewIDs{Client: directory.Client{Connection: "google", Issuer: directory.GoogleIssuer, ClientID: "client"}},
 	&command.OpenSession{ID: "session", User: "hire", Connection: "google", Subject: "1001", Rule: directory.RuleKnownAccount},
 	&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive", Rule: directory.RuleHeld}}},
+	&command.NoteTimeJump{To: start + 2*directory.MaxTimeJump},
+	&command.RepairTime{To: start - 2*directory.MinTimeRepair},
 
 	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
 		Connection: "google", ClientID: "client", Customer: "C01", Token: []byte("sealed token"), Administrator: "ada@acme.example", Expires: 8,

@@ -276,7 +276,7 @@ func sampleCommand(p command.Payload) command.Command {
 		command.KindCountAttempt, command.KindAckMessages, command.KindPutProvider, command.KindPutSigningKey,
 		command.KindPutApplication, command.KindDeleteApplication, command.KindPutRole, command.KindDeleteRole,
 		command.KindNoteBackup, command.KindPutAPI, command.KindDeleteAPI, command.KindTouchProviders, command.KindDropProviders,
-		command.KindRecordRejections:
+		command.KindRecordRejections, command.KindRepairTime, command.KindNoteTimeJump:
 		c.Organization, c.Actor = "", "operator"
 	case command.KindReplaceUser, command.KindUpdateGroup:
 		c.Note = sampleNote()

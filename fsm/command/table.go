@@ -210,6 +210,9 @@ var table = [...]kindInfo{
 	KindNoteNewIDs:    {"note_new_ids", wire.Level25, neverRevokes, newPayload[NoteNewIDs]},
 
 	KindAnswerGoogleQuestion: {"answer_google_question", wire.Level25, alwaysRevokes, newPayload[AnswerGoogleQuestion]},
+
+	KindRepairTime:   {"repair_time", wire.Level25, alwaysRevokes, newPayload[RepairTime]},
+	KindNoteTimeJump: {"note_time_jump", wire.Level25, neverRevokes, newPayload[NoteTimeJump]},
 }
 
 // AllKinds returns all known kinds.

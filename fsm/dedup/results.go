@@ -63,6 +63,14 @@ func (r *Results) DropExpired(now directory.Time, limit int) {
 	}
 }
 
+// LimitDeadlines lowers every deadline that is later than the given one. A single such row would keep all later ones in the queue.
+func (r *Results) LimitDeadlines(latest directory.Time) {
+	r.rows = slices.Clone(r.rows)
+	for i := range r.rows {
+		r.rows[i].Deadline = min(r.rows[i].Deadline, latest)
+	}
+}
+
 // All returns the stored results in the order in which their commands were applied.
 func (r *Results) All() []Result { return r.rows }
 

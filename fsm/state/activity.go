@@ -12,6 +12,7 @@ var (
 		frame: frameDailyActivity, fields: record.DailyActivity,
 		order:        func(a, b *directory.DailyActivity) bool { return a.Day < b.Day },
 		expiry:       (*directory.DailyActivity).Expires,
+		isRetention:  true,
 		organization: func(a *directory.DailyActivity) directory.OrganizationID { return a.Organization },
 
 		nothingToErase: "The table contains only counts.",

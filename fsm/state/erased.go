@@ -25,6 +25,7 @@ var erasedUsers = declareTable(table[*directory.ErasedUser]{
 		return a.User < b.User || a.User == b.User && a.Hash < b.Hash
 	},
 	expiry:         func(e *directory.ErasedUser) directory.Time { return e.At + directory.ErasedRetention },
+	isRetention:    true,
 	organization:   func(e *directory.ErasedUser) directory.OrganizationID { return e.Organization },
 	nothingToErase: "The table contains only IDs and hashes.",
 	lifeCycle:      lifeCycle{moved, notCopied, restored, kept},

@@ -46,16 +46,16 @@ func (s *State) sweepHistory() {
 		return
 	}
 	s.updateHistoryIndex()
-	rows := maxSweptRows
+	rows, now := maxSweptRows, s.retentionTime(s.at)
 	for range maxSweptOrganizations {
-		id, ok := s.firstOverdueOrganization(s.at)
+		id, ok := s.firstOverdueOrganization(now)
 		if !ok || rows == 0 {
 			break
 		}
 		o, _ := s.WritableOrganization(id)
 		rows -= s.trimEvents(o, rows)
 		for i := range allLogs {
-			rows -= allLogs[i].trim(s, o, s.at, rows)
+			rows -= allLogs[i].trim(s, o, now, rows)
 		}
 		o.compactHistory() // This is most of the work. The ends of sessions contain only IDs, and go with their whole segment.
 		s.updateHistoryStats(o)

@@ -165,7 +165,7 @@ func (s *State) dropEvent(o *Organization, e *event) {
 // replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command. A
 // consumer can then resume even if its cursor points to one of those events.
 func (s *State) replaceEventsWithPlaceholders(o *Organization) {
-	if dropped := o.feed.droppedUpTo; s.level >= wire.Level17 && s.at >= dropped.At+s.feedLimits(o).Age {
+	if dropped := o.feed.droppedUpTo; s.level >= wire.Level17 && s.retentionTime(s.at) >= dropped.At+s.feedLimits(o).Age {
 		s.eventsSwept = laterOf(s.eventsSwept, dropped) // A reader of an idle region may still be at the last expired event.
 	}
 	last := uint64(0)
@@ -182,7 +182,7 @@ func (s *State) replaceEventsWithPlaceholders(o *Organization) {
 // sweepDeletedOrganizationEvents removes the rows left behind by deleted organizations, once their retention period has passed.
 func (s *State) sweepDeletedOrganizationEvents() {
 	for {
-		oldest, ok := s.firstExpiredOutlivingEvent(s.at)
+		oldest, ok := s.firstExpiredOutlivingEvent(s.retentionTime(s.at))
 		if !ok {
 			return
 		}
@@ -204,7 +204,7 @@ func (s *State) trimEvents(o *Organization, maxRows int) (rows int) {
 	limits := s.feedLimits(o)
 	for ; rows < maxRows; rows++ {
 		oldest, ok := o.events.rows.Min()
-		if !ok || o.feed.size <= limits.Size && s.at < oldest.at+limits.Age {
+		if !ok || o.feed.size <= limits.Size && s.retentionTime(s.at) < oldest.at+limits.Age {
 			break
 		}
 		s.dropEvent(o, oldest)

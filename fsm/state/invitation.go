@@ -13,6 +13,7 @@ var Invitations = declareTable(table[*directory.Invitation]{
 	frame: frameInvitation, fields: record.Invitation,
 	order:        func(a, b *directory.Invitation) bool { return a.User < b.User },
 	expiry:       func(i *directory.Invitation) directory.Time { return i.Expires },
+	isRetention:  true,
 	organization: func(i *directory.Invitation) directory.OrganizationID { return i.Organization },
 	onErase: func(t *table[*directory.Invitation], e *erasure) {
 		t.Delete(e.organization, &directory.Invitation{User: e.user.ID})

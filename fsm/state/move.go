@@ -16,10 +16,11 @@ var (
 	// Moves holds the latest move of each organization.
 	Moves = declareTable(table[*directory.Move]{
 		frame: frameMove, fields: record.Move,
-		order:   func(a, b *directory.Move) bool { return a.Organization < b.Organization },
-		indexes: []*index[*directory.Move]{outboundMovesByReferenceID},
-		names:   namesOfOutboundMove,
-		version: func(m *directory.Move) uint64 { return m.Version },
+		order:       func(a, b *directory.Move) bool { return a.Organization < b.Organization },
+		indexes:     []*index[*directory.Move]{outboundMovesByReferenceID},
+		names:       namesOfOutboundMove,
+		version:     func(m *directory.Move) uint64 { return m.Version },
+		isRetention: true,
 		expiry: func(m *directory.Move) directory.Time {
 			if m.State != directory.MoveLeft {
 				return 0

@@ -57,7 +57,7 @@ func (s *State) trimRegionIndexes() {
 	for range maxSweep * 4 {
 		first, ok := sessions.First()
 		isFull := s.history.sessionEvents > limits.Sessions
-		if !ok || !isFull && sessions.Len() <= limits.Sessions && s.at < first.At+limits.Age+directory.ExpiryDelay {
+		if !ok || !isFull && sessions.Len() <= limits.Sessions && s.retentionTime(s.at) < first.At+limits.Age+directory.ExpiryDelay {
 			break
 		}
 		if isFull {

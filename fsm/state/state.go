@@ -77,11 +77,13 @@ func emptied[K comparable, V any](m map[K]V) map[K]V {
 }
 
 // BeginEntry advances the ledger's clock to the leader's timestamp, and deletes a limited number of expired records
-// from each table. The clock never moves backward.
+// from each table. Only RepairTime moves the clock backward.
 func (s *State) BeginEntry(at directory.Time) {
 	const maxExpiredResults = 32768
 	s.forgetRecentOrganizations()
-	s.at = max(s.at, at)
+	if !s.corrections.repair.IsOutdatedTimestamp(at, s.at) {
+		s.at = max(s.at, at)
+	}
 	s.results.DropExpired(s.at, maxExpiredResults)
 	sweepExpired(s, transactions, nil)
 	sweepExpired(s, Sessions, func(_ *Organization, session *directory.Session) { s.DeleteSession(session) })
@@ -115,7 +117,7 @@ func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, session := Sessions.firstExpiredRecord(t, now)
 	_, groups := groupConfirmations.firstExpiredRecord(t, now)
 	_, hold := holds.firstExpiredRecord(t, now)
-	return slices.Contains([]bool{grant, invitation, user, session, groups, hold}, true) || t.hasExpiredHistory(now)
+	return slices.Contains([]bool{grant, invitation, user, session, groups, hold}, true) || t.hasExpiredHistory(t.retentionTime(now))
 }
 
 // NextSeq allocates and returns the seq for the next command.

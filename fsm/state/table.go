@@ -29,6 +29,8 @@ type table[P any] struct {
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
 	tieBreak func(a, b P) bool      // orders records with equal expiry; if nil, they are sorted by organization and primary key
 	byExpiry *index[P]              // built from expiry and tieBreak; sorted by expiry, earliest first
+	// isRetention marks an expiry that ends a retention period rather than access. It waits after a jump of the ledger's time.
+	isRetention bool
 
 	// organization returns the organization of a record, and may be nil. A region table that sets it must be ordered by
 	// organization first.
@@ -362,6 +364,9 @@ func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
 
 // firstExpiredRecord returns the record with the earliest expiry and reports whether it has expired at the given time.
 func (t *table[P]) firstExpiredRecord(region *tables, now directory.Time) (P, bool) {
+	if t.isRetention {
+		now = region.retentionTime(now)
+	}
 	first, ok := t.indexTree(region, t.byExpiry).Min()
 	return first, ok && now >= t.expiry(first)
 }

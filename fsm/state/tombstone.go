@@ -13,7 +13,8 @@ import (
 
 var tombstones = declareTable(table[*directory.Tombstone]{
 	frame: frameTombstone, fields: record.Tombstone,
-	order: func(a, b *directory.Tombstone) bool { return a.Organization < b.Organization },
+	isRetention: true,
+	order:       func(a, b *directory.Tombstone) bool { return a.Organization < b.Organization },
 	expiry: func(t *directory.Tombstone) directory.Time {
 		return max(t.Arrived, t.Discarded, t.Deleted) + directory.ErasedRetention
 	},

@@ -32,6 +32,8 @@ type tables struct {
 	founded  directory.Time      // see BootstrappedAt
 	checksum Checksum
 
+	corrections timeCorrections
+
 	// eventsSwept is the position of the last event that expired and belongs to a deleted or moved organization.
 	eventsSwept         directory.EventPosition
 	sessionsDroppedUpTo directory.EventPosition // see Feed

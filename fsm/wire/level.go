@@ -56,6 +56,7 @@ const (
 	Level23 = 23 // an erasure keeps a hash of each linked account
 	Level24 = 24 // a removal keeps every linked Google account out
 	// unreleased: blocked users, absences, held sign-ins and refused accounts, links by an owner, the rule of a sign-in; SCIM takes
-	// over just-in-time users; bindings of Google accounts, the removals that wait, and patterns for groups
+	// over just-in-time users; bindings of Google accounts, the removals that wait, and patterns for groups; the repair of the time, and
+	// the delay of deletions after a jump
 	Level25 = 25
 )

@@ -30,6 +30,8 @@ type NodeDiagnostics struct {
 	ClockError  int64  `json:"clock_error_ms,omitempty" doc:"How far the node's clock is ahead of the median of the voters' clocks."`
 	TimeAhead   int64  `json:"time_ahead_ms,omitempty" doc:"How far the region's latest timestamp is ahead of the median of the voters' clocks."`
 
+	DeletionsDelayedUntil *time.Time `json:"deletions_delayed_until,omitempty" doc:"When deletions resume after a jump of the region's time. Omitted if they are not delayed."`
+
 	UncleanExits int `json:"unclean_exits,omitempty" doc:"How often in the last hour the node started after its previous process had not shut down."`
 
 	URL      string   `json:"url" doc:"The region's public URL in the node's configuration."`

@@ -20,7 +20,7 @@ var faults = []struct {
 	proves []string
 }{
 	{"a disk hangs", hangDisk, []string{"DomicileDiskStalled"}},
-	{"clocks are wrong", shiftClocks, []string{"DomicileClockWrong", "DomicileTimeAhead"}},
+	{"clocks are wrong", shiftClocks, []string{"DomicileClockWrong", "DomicileTimeAhead", "DomicileTimeJumped"}},
 	{"all states differ", divergeAllStates, []string{"DomicileDataMismatched"}},
 	{"a disk write fails", failDiskWrite, []string{"DomicileDiskWriteFailed"}},
 	{"disks fill up", fillDisks, []string{"DomicileDiskNearlyFull", "DomicileDisksFull"}},

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"errors"
+	"net/http"
 	"testing"
 	"time"
 
@@ -30,7 +31,22 @@ func shiftClocks(t *testing.T) []timeline {
 	shiftAll(0)
 	ahead := r.scrapeHealthy(isBetween(r.Nodes[0], timeAhead, 7000, 7300),
 		isBetween(r.Nodes[0], clockError, -5, 5), isBetween(r.Nodes[1], clockError, -5, 5), isBetween(r.Nodes[2], clockError, -5, 5))
+
+	const delayed = "domicile_cluster_deletions_delayed"
+	scrapeAgreeing := func(conditions ...condition) scrape {
+		for _, node := range r.Nodes {
+			conditions = append(conditions, isBetween(node, clockError, -5, 5))
+		}
+		return r.scrapeHealthy(conditions...)
+	}
+	shiftAll(8 * 24 * time.Hour)
+	jumped := scrapeAgreeing(sumIs(delayed, 3)) // The leader's daily entry is the first with the new time.
+	shiftAll(0)
+	scrapeAgreeing()
+	check(t, r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, "/time/repair", nil, nil))
+	repaired := scrapeAgreeing(sumIs(delayed, 0), isBetween(r.Nodes[0], timeAhead, 0, 5))
 	return []timeline{
+		{healthy.lasting(1), jumped.lasting(3, "DomicileTimeJumped"), repaired.lasting(1)},
 		{healthy.lasting(longEnough), oneWrong.lasting(3, "DomicileClockWrong us-3"), corrected.lasting(1)},
 		{healthy.lasting(1), ahead.lasting(3, "DomicileTimeAhead")},
 	}

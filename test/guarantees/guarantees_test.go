@@ -306,6 +306,7 @@ var notGenerated = []struct {
 	{"It needs a raft cluster, and changes no organization. See ./cluster and make chaos.", []api.Spec{
 		do.RemoveMember.Spec, do.AllowMember.Spec, do.KeepMember.Spec, do.TransferLeader.Spec, do.Reseal.Spec,
 	}},
+	{"It needs the clocks of a raft cluster. See ./fsm and ./test/e2e.", []api.Spec{do.RepairTime.Spec}},
 	{
 		"It follows the restore of a whole region, which undoes revocations by design. See docs/operate/after-restore.md.",
 		[]api.Spec{do.EndQuiet.Spec},

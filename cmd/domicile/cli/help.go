@@ -17,7 +17,7 @@ var helpGroups = []struct{ task, commands string }{
 	{"Directory Sync", "directory-sync google schema scim-client simulate sync-log token"},
 	{"Application", "api app events key machine-client mirror webhook"},
 	{"Installation", "init pki region serve setup"},
-	{"Operations", "backup doctor member quiet residency restore settings"},
+	{"Operations", "backup doctor member quiet residency restore settings time"},
 	{"Other", "version"},
 }
 

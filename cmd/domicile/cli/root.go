@@ -42,6 +42,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newBackupCommand(),
 		newRestoreCommand(),
 		newQuietCommand(),
+		newTimeCommand(),
 		newDoctorCommand(),
 		newSimulateCommand(),
 		newContextCommand(), newVersionCommand(), newManPagesCommand(),

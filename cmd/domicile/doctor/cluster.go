@@ -158,6 +158,16 @@ func checkVersions(e *examination) string {
 	return fmt.Sprintf("%s on every node, level %d", strings.Join(versions, ", "), level)
 }
 
+func checkTimeJump(e *examination) {
+	for _, n := range e.nodes() {
+		if until := n.DeletionsDelayedUntil; until != nil {
+			e.add(Failed, wholeRegion, "the region's time jumped by more than a week, so deletions wait until "+until.Format(time.RFC3339),
+				"If the clocks are wrong, correct them before then, and run 'domicile time repair' (docs/reference/alerts.md#domiciletimejumped).")
+			return
+		}
+	}
+}
+
 func checkClocks(e *examination) string {
 	const fix = "Synchronize the clocks of all nodes with NTP (docs/reference/alerts.md#domicileclockskew)."
 	var largest, timeAhead time.Duration
@@ -166,7 +176,9 @@ func checkClocks(e *examination) string {
 	}
 	if timeAhead >= clockFailure {
 		e.add(Failed, wholeRegion, "the region's time is "+formatOffset(timeAhead)+" the voters' clocks, so sign-ins fail",
-			"See docs/reference/alerts.md#domiciletimeahead.")
+			"Check that the clocks are right, and run 'domicile time repair' (docs/reference/alerts.md#domiciletimeahead).")
+	} else {
+		checkTimeJump(e)
 	}
 	for _, n := range e.nodes() {
 		if wrong := time.Duration(n.ClockError) * time.Millisecond; wrong.Abs() > cluster.ClockTolerance {

@@ -190,6 +190,8 @@ func TestExamine_cluster(t *testing.T) {
 				r.node(i).TimeAhead, *r.node(i).ClockOffset = 7_200_000, 7_200_000
 			}
 		}, "failed clocks [] the region's time is 2 hours ahead of the voters' clocks"},
+		{"time jumped", 3, func(r *Report) { r.node(2).DeletionsDelayedUntil = new(time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)) },
+			"failed clocks [] the region's time jumped by more than a week, so deletions wait until 2030-01-02T03:04:05Z"},
 		{"repeated crashes", 3, func(r *Report) { r.node(1).UncleanExits, r.node(2).UncleanExits = 2, 3 }, "failed voters [us-2] exited 3 times"},
 		{"no clock offset", 3, func(r *Report) { r.node(2).ClockOffset = nil }, "unknown clocks [us-2]"},
 		{"slow request", 3, func(r *Report) { r.Asked, r.Answered = now.Add(-time.Minute), now.Add(time.Minute) }, ""},

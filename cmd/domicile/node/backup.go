@@ -48,7 +48,7 @@ func (b *backupState) newJob(
 	b.store.Lineage = func(ctx context.Context) (backup.Lineage, error) { return backup.ReadLineage(ctx, node) }
 	b.scheduler = backup.New(backup.Config{
 		Store: b.store, Interval: cfg.Backup.Every, Retention: backup.Retention(cfg.Backup.Keep),
-		Take: service.WriteBackup, IsLeader: node.MayRunJobs, Now: wallClock, Logger: o.logger,
+		Take: service.WriteBackup, IsLeader: node.MayRunJobs, MayDelete: node.MayDeleteBackups, Now: wallClock, Logger: o.logger,
 	})
 	o.registry.MustRegister(b.scheduler)
 	return b.scheduler.Run

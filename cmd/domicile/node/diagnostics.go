@@ -67,6 +67,7 @@ func (n *node) diagnose(uptime time.Duration, mail *mailProbeCache) api.NodeDiag
 	if status.LastContact >= 0 && status.LastContact < maxClockOffsetAge {
 		d.ClockOffset = new(status.ClockOffset.Milliseconds())
 	}
+	d.DeletionsDelayedUntil = n.cluster.DeletionsDelayedUntil()
 	if clock := n.cluster.Clock(); clock.IsCompared {
 		d.ClockError, d.TimeAhead = clock.Error.Milliseconds(), n.cluster.TimeAhead().Milliseconds()
 	}

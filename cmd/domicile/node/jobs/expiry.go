@@ -5,11 +5,13 @@ import (
 	"fmt"
 
 	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
 
 // expirySweeper writes an empty log entry when records expire in an idle region. This is needed because the ledger
-// removes expired records, and emits the corresponding events, only when it applies a new entry.
+// removes expired records, and emits the corresponding events, only when it applies a new entry. It also writes one each day, so
+// that the next write does not look like a jump of the clocks.
 type expirySweeper struct{ Deps }
 
 // maxSweepsPerRun limits the entries of one run. An entry removes only a few hundred records of each table.
@@ -21,7 +23,9 @@ func (s expirySweeper) run(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cannot check for expired records: %w", err)
 		}
-		if !view.HasExpiredRecords(toLedgerTime(s.Now())) {
+		now := toLedgerTime(s.Now())
+		isIdle := view.Level() >= command.Level25 && now-view.Timestamp() > directory.MaxIdleTime
+		if !isIdle && !view.HasExpiredRecords(now) {
 			return nil
 		}
 		if err := s.propose(ctx, "", &command.AckMessages{}); err != nil {

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// An expired role produces an event even if the region is otherwise idle. No entry is written if nothing has expired.
+// An expired role produces an event even if the region is otherwise idle. If nothing has expired, only one entry a day is written.
 func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
@@ -31,7 +31,7 @@ func TestExpirySweeper_writesEntryOnlyAfterExpiry(t *testing.T) {
 		elapsed time.Duration
 		entry   bool
 		roles   int
-	}{{time.Minute, false, 2}, {time.Hour, true, 3}, {time.Minute, false, 3}} {
+	}{{time.Minute, false, 2}, {time.Hour, true, 3}, {time.Minute, false, 3}, {24 * time.Hour, true, 3}, {time.Hour, false, 3}} {
 		env.Advance(step.elapsed)
 		before := env.ackCommands.Load()
 		if err := (expirySweeper{env.deps()}).run(t.Context()); err != nil {

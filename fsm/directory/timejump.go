@@ -1,0 +1,49 @@
+package directory
+
+const (
+	// MaxTimeJump is the longest gap between two log entries that does not delay deletions.
+	MaxTimeJump = 7 * day
+	// DeletionDelay is how long deletions wait after a longer gap.
+	DeletionDelay = day
+	// MaxIdleTime is how long the leader lets the ledger go without an entry, so that an idle region shows no jump.
+	MaxIdleTime = day
+	// MinTimeRepair is how far the ledger's time must be ahead before it can be set back.
+	MinTimeRepair Time = 30_000_000
+)
+
+// TimeJump records that the ledger's time jumped ahead. Until the delay ends, retention is measured from the time before the jump.
+type TimeJump struct {
+	From  Time // the ledger's time before the jump
+	Until Time // when the delay ends
+}
+
+// TimeRepair records that an operator set the ledger's time back.
+type TimeRepair struct {
+	Seq      uint64
+	From, To Time
+}
+
+// IsOutdatedTimestamp reports whether a leader assigned a timestamp before it had applied the repair. Such a timestamp is close to
+// From, because the time of a ledger that is ahead advances by one microsecond for each entry.
+func (r TimeRepair) IsOutdatedTimestamp(at, now Time) bool {
+	const second, inFlightFor = 1_000_000, 60_000_000
+	return r.Seq != 0 && now < r.To+inFlightFor && max(at-r.From, r.From-at) < second
+}
+
+// MayHaveForgotten reports whether the ledger may have swept the record that a single-use value was used, while its time was ahead.
+// That is true of a value that had expired by that time, unless it was issued since the repair.
+func (r TimeRepair) MayHaveForgotten(expires, lifetime, now Time) bool {
+	const rounding = 1_000_000 // Some expiries are whole seconds.
+	issued := expires - lifetime
+	isIssuedSinceRepair := issued > r.To-rounding && issued <= now+MinTimeRepair
+	return expires < r.From && !isIssuedSinceRepair
+}
+
+// The time between the creation of a single-use value and the expiry that its command states. The services' tests compare these with
+// their own lifetimes.
+const (
+	SignInExpiry            = hour / 4 // of a transaction at an identity provider, an emailed code and a passkey's challenge
+	AuthorizationCodeExpiry = hour / 60
+	PhoneCodeExpiry         = hour / 6
+	SCIMApprovalExpiry      = 11 * hour / 60
+)
