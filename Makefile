@@ -73,6 +73,10 @@ install-check: package jq ## follow docs/operate/install.md with the .deb, on ho
 	@test/require.sh iproute2
 	test/install/check.sh $(ARGS)
 
+.PHONY: memory-check
+memory-check: build ## fill a region's memory under a real limit, in children of the test's own cgroup (needs write access to it)
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -tags=nomsgpack,slow,cgroup -count=1 -run '^TestMemory_' $(ARGS) ./test/e2e
+
 .PHONY: run
 run: build ## run two regions with sample data, a demo identity provider and a mail sink locally (domicile dev)
 	$(BIN) dev --sample-data $(ARGS)
@@ -120,6 +124,7 @@ lint: ## run gofmt, vet and staticcheck on every module
 	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TAGS) ./...; $(STATICCHECK) $(ALL_TAGS) ./...); done
 	$(GO) vet $(ALL_TAGS),clockshift ./cmd/domicile/node
 	$(STATICCHECK) $(ALL_TAGS),clockshift ./cmd/domicile/node
+	$(GO) vet $(ALL_TAGS),cgroup ./test/e2e
 
 .PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
 test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)

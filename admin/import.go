@@ -23,6 +23,9 @@ import (
 // importBatch imports one batch of an organization's data from another service. Rows that cannot be imported are
 // reported in the response.
 func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportPart) (out api.ImportOutcomes, err error) {
+	if err := s.CheckRoom(); err != nil && !in.DryRun {
+		return out, err
+	}
 	err = ledger.RetryIfStale(func() error {
 		view, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {

@@ -32,6 +32,9 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 	if err := s.checkInvitationReturnURL(ctx, in.ReturnURL); err != nil {
 		return api.User{}, err
 	}
+	if err := s.CheckRoom(); err != nil {
+		return api.User{}, err
+	}
 	id := directory.ResourceID(s.deps.NewID())
 	result, err := s.ProposeWithSyncNote(ctx, call, directory.SyncPost, &command.CreateUser{
 		ID: id, Source: directory.SourceInvited, UserFields: fields, Invitation: invitation,

@@ -61,6 +61,8 @@ type Deps struct {
 	OnKeyUse func(organization directory.OrganizationID, key directory.TokenID, at directory.Time, ip string)
 	// IsAllowedReturnURL reports whether a sign-in may end at the given URL. If it is nil, no URL is allowed.
 	IsAllowedReturnURL func(ctx context.Context, url string) (bool, error)
+	// RefusesGrowth reports whether the region has no memory to spare. It may be nil.
+	RefusesGrowth func() bool
 	// InvitationURL returns the sign-in page for an invited user. If it is nil, invitations have no URL.
 	InvitationURL func(o *state.Organization, email string, invitation *directory.Invitation) string
 }
@@ -100,7 +102,7 @@ func New(deps Deps) (*Service, error) {
 	}
 	deps.Logger = cmp.Or(deps.Logger, slog.New(slog.DiscardHandler))
 	deps.Viewer = ledger.Viewer{Viewer: deps.Viewer}
-	client := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try}
+	client := ledger.Ledger{Proposer: deps.Proposer, Viewer: deps.Viewer, Try: deps.Try, RefusesGrowth: deps.RefusesGrowth}
 	feed := events.New(deps.Viewer)
 	s := &Service{
 		Ledger: client, deps: deps, Events: feed, access: access.New(client, deps.NewID, deps.Now),

@@ -64,6 +64,8 @@ type Config struct {
 	Restart func()
 	// Now is the clock for deadlines and entry timestamps. The default is time.Now.
 	Now func() time.Time
+	// IsMemoryFull reports whether this node has no memory to spare. It is called about once a second. By default, the node has room.
+	IsMemoryFull func() bool
 	// Describe returns one page of this node's report, which other nodes fetch with Node.Describe. The argument is the
 	// position of the page's first item. A page must be smaller than 1 MiB. By default, the node provides no report.
 	Describe func(from int) ([]byte, error)

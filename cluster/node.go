@@ -56,6 +56,7 @@ type Node struct {
 	members    *membership
 	monitor    *monitor
 	clocks     *clockBook
+	room       roomBook
 	confirmed  confirmationTracker
 	applied    appliedTracker
 	readiness  readiness

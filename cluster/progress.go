@@ -24,6 +24,7 @@ type progressReport struct {
 
 	clock       time.Time
 	doubtsClock bool // the clock is far from the median of the voters'
+	memoryFull  bool
 }
 
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
@@ -52,6 +53,7 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 	w.Text(string(health.Divergence))
 	w.Int(s.node.config.Now().UnixMicro())
 	w.Bool(s.node.Clock().isDoubtful())
+	w.Bool(s.node.room.isOwnFull.Load())
 	return nil
 }
 
@@ -95,8 +97,8 @@ func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (pr
 	} else { // Releases up to v0.11 do not distinguish a full disk from a stalled one.
 		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
 	}
-	if r.Len() > 0 { // Releases up to v0.41 send no clock.
-		p.clock, p.doubtsClock = time.UnixMicro(r.Int()), r.Bool()
+	if r.Len() > 0 { // Releases up to v0.41 send no clock, and count as having memory to spare.
+		p.clock, p.doubtsClock, p.memoryFull = time.UnixMicro(r.Int()), r.Bool(), r.Bool()
 	}
 	return p, r.Err() // Newer releases may send more fields.
 }

@@ -24,6 +24,7 @@ func (n *Node) surveyLoop(ctx context.Context) {
 	for !n.divergence.isExcluded() {
 		leader, servers := n.leadership.current.Load(), n.members.servers()
 		n.clocks.publish(servers)
+		n.surveyOwnMemory(servers)
 		for _, server := range servers {
 			if server.ID != n.self.ID && !n.members.isRemoved() {
 				calls.Go(func() { n.survey(ctx, server) })
@@ -51,6 +52,7 @@ func (n *Node) survey(ctx context.Context, server raft.Server) {
 	if p, err := n.members.fetchProgress(ctx, peer.ParseAddress(server.Address)); err == nil && time.Since(asked) <= memberTimeout {
 		n.clocks.record(server.ID, p.clock)
 		n.clocks.publish(n.members.servers())
+		n.room.record(server.ID, memoryReport{p.memoryFull, time.Now()}, n.members.servers())
 	}
 }
 

@@ -125,3 +125,6 @@ otel_variables: false
 
 # How long a stopping node keeps serving after it reports that it is not ready, so that load balancers can notice.
 drain_delay: 5s
+
+# Accept new data even if memory is nearly full. The nodes may then run out of memory together.
+# allow_full_memory: true

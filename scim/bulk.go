@@ -62,6 +62,7 @@ type bulkJob struct {
 // to each other in a cycle, a group is first created without the members that cause the cycle. Those members are added
 // as soon as they exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
+	a = e.withOneRoomDecision(a)
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
 	r.body.raw = body

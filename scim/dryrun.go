@@ -46,6 +46,7 @@ func (e *Engine) DryRun(ctx context.Context, call api.Call, t api.ScimTrial) (ap
 	dry.Viewer = tempLedger
 	dry.Recorder = nil
 	dry.Metrics = nil
+	dry.RefusesGrowth = nil
 	response, err := dry.dispatch(ctx, actor, t)
 	out := api.ScimRehearsal{Effects: tempLedger.effects}
 	if err != nil {

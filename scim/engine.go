@@ -25,6 +25,8 @@ type Deps struct {
 	Now      func() time.Time
 	Recorder *synclog.Recorder // writes failures and token usage to the ledger; may be nil
 	Metrics  *Metrics          // nil disables metrics
+	// RefusesGrowth reports whether the region has no memory to spare. It may be nil.
+	RefusesGrowth func() bool
 }
 
 // Engine handles SCIM requests. It is safe for concurrent use.

@@ -112,6 +112,9 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 	if err != nil {
 		return Response{}, err
 	}
+	if err := r.checkRoom(); err != nil {
+		return Response{}, err
+	}
 	var result command.Result
 	if err = v.checkGroupName(&fields, "", len(members)); err == nil {
 		result, err = r.proposeWithMembers(ctx, idsOf(members), nil,
@@ -209,6 +212,11 @@ func (r *request) updateGroup(
 	if slices.Contains(u.Add, u.ID) {
 		return command.Result{}, false, schema.NewError(schema.InvalidValue, "members",
 			"members: a group cannot be a member of itself")
+	}
+	if v.onlyAddsMuch(&u) {
+		if err := r.checkRoom(); err != nil {
+			return command.Result{}, false, err
+		}
 	}
 	name := ""
 	if u.Fields != nil {

@@ -101,6 +101,9 @@ func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 }
 
 func (r *request) proposeNewUser(ctx context.Context, id directory.ResourceID, user parsedUser, q *Query) (Response, error) {
+	if err := r.checkRoom(); err != nil {
+		return Response{}, err
+	}
 	result, err := r.propose(ctx, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: user.UserFields})
 	if directory.KindOf(err) == directory.KindConflict {
 		return r.resolveCreateConflict(ctx, user.UserFields, q, err)
@@ -225,6 +228,12 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 		response, err := r.resourceResponse(v, &current, s, statusOK)
 		response.NoOp = true
 		return response, err
+	}
+	deactivates := current.user.IsActiveAtSource() && !fields.Active
+	if !deactivates && len(fields.Attributes) > current.user.Attributes.Len()+smallGrowthBytes {
+		if err := r.checkRoom(); err != nil {
+			return Response{}, err
+		}
 	}
 	if r.note.Changes, err = findChangedAttributes(v.types.byKind[Users], current, o); err != nil {
 		return Response{}, err

@@ -16,6 +16,8 @@ type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
 	Try      DryRunFunc // required for previews, and for checking that a command does not change owners
+	// RefusesGrowth reports whether the region has no memory to spare. It may be nil.
+	RefusesGrowth func() bool
 }
 
 // DryRunFunc applies a command to a temporary copy of a view. See fsm.DryRun.

@@ -13,6 +13,9 @@ import (
 )
 
 func (s *Service) addArchivePart(ctx context.Context, call api.Call, in api.Envelope) (api.None, error) {
+	if err := s.CheckRoom(); err != nil {
+		return api.None{}, err
+	}
 	content, err := s.openEnvelope(&in, api.EnvelopePart)
 	if err == nil {
 		call.Organization = in.Organization

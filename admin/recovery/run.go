@@ -50,6 +50,9 @@ func (s *Service) previewRecovery(ctx context.Context, call api.Call, in api.Rec
 }
 
 func (s *Service) runRecovery(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
+	if err := s.CheckRoom(); err != nil {
+		return api.Recovered{}, err
+	}
 	r := &recovery{Recovery: in, service: s, call: call}
 	err := r.run(ctx)
 	return r.result, err

@@ -384,11 +384,11 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left, less than twice the threshold at which writes stop."
           runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domiciledisknearlyfull
       - alert: DomicileMemoryNearlyFull
-        expr: process_resident_memory_bytes{job="domicile"} > 0.8 * (domicile_memory_limit_bytes > 0)
-        for: 10m
-        labels: {severity: ticket}
+        expr: domicile_memory_live_bytes / (domicile_memory_budget_bytes > 0) > 0.6
+        for: 5m
+        labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, over 80% of its limit. At the limit, the system kills the process."
+          summary: "Live data takes {{ $value | humanizePercentage }} of the memory of {{ $labels.instance }}. At 70% on a majority, the region refuses new data."
           runbook_url: file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilememorynearlyfull
       - alert: DomicileSlowDisk
         expr: histogram_quantile(0.99, sum by (cluster, namespace, region, instance, le) (rate(domicile_storage_append_seconds_bucket[5m]))) > 0.05

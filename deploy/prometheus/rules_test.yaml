@@ -33,12 +33,12 @@ tests:
       - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="room"}', values: "214748364x40"}
       - {series: 'domicile_storage_disk_free_bytes{region="us", instance="full"}', values: "268435456x40"}
       - {series: 'domicile_storage_disk_limit_bytes{region="us", instance="full"}', values: "214748364x40"}
-      - {series: 'process_resident_memory_bytes{job="domicile", region="us", instance="room"}', values: "536870912x40"}
-      - {series: 'domicile_memory_limit_bytes{job="domicile", region="us", instance="room"}', values: "1073741824x40"}
-      - {series: 'process_resident_memory_bytes{job="domicile", region="us", instance="full"}', values: "1006632960x40"}
-      - {series: 'domicile_memory_limit_bytes{job="domicile", region="us", instance="full"}', values: "1073741824x40"}
-      - {series: 'process_resident_memory_bytes{job="domicile", region="us", instance="unknown"}', values: "1006632960x40"}
-      - {series: 'domicile_memory_limit_bytes{job="domicile", region="us", instance="unknown"}', values: "0x40"}
+      - {series: 'domicile_memory_live_bytes{job="domicile", region="us", instance="room"}', values: "536870912x40"}
+      - {series: 'domicile_memory_budget_bytes{job="domicile", region="us", instance="room"}', values: "1073741824x40"}
+      - {series: 'domicile_memory_live_bytes{job="domicile", region="us", instance="full"}', values: "1006632960x40"}
+      - {series: 'domicile_memory_budget_bytes{job="domicile", region="us", instance="full"}', values: "1073741824x40"}
+      - {series: 'domicile_memory_live_bytes{job="domicile", region="us", instance="unknown"}', values: "1006632960x40"}
+      - {series: 'domicile_memory_budget_bytes{job="domicile", region="us", instance="unknown"}', values: "0x40"}
     alert_rule_test:
       - eval_time: 10m
         alertname: DomicileDiskNearlyFull
@@ -49,8 +49,8 @@ tests:
       - eval_time: 15m
         alertname: DomicileMemoryNearlyFull
         exp_alerts:
-          - exp_labels: {severity: ticket, job: domicile, region: us, instance: full}
-            exp_annotations: {summary: "full uses 960MiB of memory, over 80% of its limit. At the limit, the system kills the process.",
+          - exp_labels: {severity: page, job: domicile, region: us, instance: full}
+            exp_annotations: {summary: "Live data takes 93.75% of the memory of full. At 70% on a majority, the region refuses new data.",
               runbook_url: "file:///usr/share/doc/domicile/docs/reference/alerts.md#domicilememorynearlyfull"}
 
   - name: a restored region that is still in quiet mode

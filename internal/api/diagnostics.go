@@ -31,6 +31,9 @@ type NodeDiagnostics struct {
 	TimeAhead   int64  `json:"time_ahead_ms,omitempty" doc:"How far the region's latest timestamp is ahead of the median of the voters' clocks."`
 
 	DeletionsDelayedUntil *time.Time `json:"deletions_delayed_until,omitempty" doc:"When deletions resume after a jump of the region's time. Omitted if they are not delayed."`
+	MemoryLive            int64      `json:"memory_live_bytes,omitempty" doc:"The size of the node's live data."`
+	MemoryBudget          int64      `json:"memory_budget_bytes,omitempty" doc:"The memory against which the live data is judged. Omitted if it is unknown."`
+	RefusesGrowth         bool       `json:"refuses_growth,omitempty" doc:"Whether the node refuses requests that add much data, because the region has no memory to spare."`
 
 	UncleanExits int `json:"unclean_exits,omitempty" doc:"How often in the last hour the node started after its previous process had not shut down."`
 
@@ -79,3 +82,6 @@ type CA struct {
 	ID      string    `json:"id" doc:"The first 16 hex digits of the CA's SHA-256 fingerprint."`
 	Expires time.Time `json:"expires_at"`
 }
+
+// MemoryFullPercent is the share of its memory budget at which a node's live data leaves it no memory to spare.
+const MemoryFullPercent = 70

@@ -46,6 +46,7 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 		return err
 	}
 	w := writer{r, p.bound, map[string]string{}}
+	var refusedGrowth error
 	for _, s := range steps {
 		err := w.write(ctx, &s)
 		if err == nil {
@@ -59,6 +60,8 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 			status == http.StatusNotFound, status == http.StatusPreconditionFailed:
 		case status == http.StatusUnauthorized:
 			return errSuperseded
+		case scim.IsRefusedGrowth(err): // The later steps may deactivate leavers.
+			refusedGrowth = errors.Join(errNotWritten, err)
 		case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:
 			return errors.Join(errNotWritten, err)
 		case s.kind == directory.GoogleSuspendUser:
@@ -67,7 +70,7 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 			r.addRejection(&s)
 		}
 	}
-	return nil
+	return refusedGrowth
 }
 
 // dropRepeatedSteps drops the steps that an earlier run had rejected, and the memberships that depend on them.

@@ -24,6 +24,7 @@ var faults = []struct {
 	{"all states differ", divergeAllStates, []string{"DomicileDataMismatched"}},
 	{"a disk write fails", failDiskWrite, []string{"DomicileDiskWriteFailed"}},
 	{"disks fill up", fillDisks, []string{"DomicileDiskNearlyFull", "DomicileDisksFull"}},
+	{"memory fills up", fillMemory, []string{"DomicileMemoryNearlyFull"}},
 	{"requests fail", failRequests, []string{"DomicileFailingRequests"}},
 	{"nodes are killed", killNodes, []string{"DomicileNoLeader", "DomicileMajorityNotReady", "DomicileNothingScraped"}},
 	{"one node diverges", divergeOneNode, []string{"DomicileNodeExcluded"}},

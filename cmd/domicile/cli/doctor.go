@@ -29,7 +29,7 @@ func newDoctorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check a running region, and say how to fix each problem",
-		Long: "Checks a region's voters, disks, seeds, versions, clocks, certificates, public URL, mail server, backups and\n" +
+		Long: "Checks a region's voters, disks, memory, seeds, versions, clocks, certificates, public URL, mail server, backups and\n" +
 			"configuration. With --recovery, it also checks that the file has every key in use. It changes nothing, and\n" +
 			"sends no email.\n\n" +
 			"The exit status is 1 if a check failed or could not be made, and with --strict also after a warning.",

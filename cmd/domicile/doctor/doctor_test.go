@@ -379,7 +379,7 @@ func TestExamine_recoveryFile(t *testing.T) {
 }
 
 func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
-	const needDiagnostics = "seeds versions clocks certificates url mail backups config recovery"
+	const needDiagnostics = "memory seeds versions clocks certificates url mail backups config recovery"
 	failAll := func(f Failure) func(*Report) {
 		return func(r *Report) {
 			*r = Report{Address: r.Address, Recovery: r.Recovery}
@@ -390,11 +390,11 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 		{
 			"a node is down", 3, (*Report).stopLastNode,
 			"failed voters [us-3] down\n" +
-				unknown("[us-3] not checked: the node is down", "disks seeds versions clocks certificates mail backups config recovery"),
+				unknown("[us-3] not checked: the node is down", "disks memory seeds versions clocks certificates mail backups config recovery"),
 		},
 		{
 			"an older node", 3, (*Report).silenceLastNode,
-			unknown("[us-3] not checked: the node did not respond, or runs", "seeds versions clocks certificates mail backups config recovery"),
+			unknown("[us-3] not checked: the node did not respond, or runs", "memory seeds versions clocks certificates mail backups config recovery"),
 		},
 		{
 			"no diagnostics", 3, func(r *Report) {
@@ -405,7 +405,7 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 		{"wrong token", 3, failAll(Failure{Problem: "no", Status: 401}), unknown("[] not checked: no", "voters disks "+needDiagnostics)},
 		{
 			"no response", 3, failAll(Failure{Problem: "refused"}),
-			unknown("[]", "voters disks seeds versions clocks certificates") + "failed url [] cannot use https://us-1.internal: refused\n" +
+			unknown("[]", "voters disks memory seeds versions clocks certificates") + "failed url [] cannot use https://us-1.internal: refused\n" +
 				unknown("[]", "mail backups config recovery"),
 		},
 		{
@@ -420,7 +420,7 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 				r.node(1).Keys, r.node(1).ActiveKey = []string{"k2"}, "k2"
 			},
 			"failed voters [] no quorum: the region needs 2 of its 3 voters, and has 1\nfailed voters [us-2 us-3] down\n" +
-				unknown("[us-", "disks seeds versions clocks certificates mail backups config recovery") +
+				unknown("[us-", "disks memory seeds versions clocks certificates mail backups config recovery") +
 				"unknown recovery [] not checked: no leader\nfailed recovery [us-1] the file lacks the active key k2",
 		},
 	})

@@ -45,6 +45,7 @@ var checks = []struct {
 }{
 	{"voters", checkVoters},
 	{"disks", checkDisks},
+	{"memory", checkMemory},
 	{"seeds", checkSeeds},
 	{"versions", checkVersions},
 	{"clocks", checkClocks},

@@ -71,6 +71,7 @@ func (n *node) diagnose(uptime time.Duration, mail *mailProbeCache) api.NodeDiag
 	if clock := n.cluster.Clock(); clock.IsCompared {
 		d.ClockError, d.TimeAhead = clock.Error.Milliseconds(), n.cluster.TimeAhead().Milliseconds()
 	}
+	d.MemoryLive, d.MemoryBudget, d.RefusesGrowth = liveMemory(), memoryBudget(), n.cluster.RefusesGrowth()
 	for id, expires := range authorities.Expiries() {
 		d.Authorities = append(d.Authorities, api.CA{ID: id, Expires: expires.UTC()})
 	}

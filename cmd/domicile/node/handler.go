@@ -67,6 +67,7 @@ func newServices(
 		Applications:         blockRequestsInQuietMode(node, egress.New(applicationEgressConfig(cfg, agent)).HTTPClient()),
 		DNS:                  resolver,
 		OperatorToken:        k.live.operatorTokenHash,
+		RefusesGrowth:        node.RefusesGrowth,
 		TrustedProxies:       cfg.TrustedProxies,
 		AppRequestRate:       cfg.Applications.RequestRate,
 		ClientHeader:         cfg.ClientHeader,

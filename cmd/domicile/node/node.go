@@ -86,7 +86,8 @@ func assembleNode(ctx context.Context, cfg config.Config, export telemetry.Setti
 	if n.scheduler, err = newScheduler(cfg, n.keys, n.observability, n.cluster, n.services, n.backups); err != nil {
 		return nil, err
 	}
-	n.registry.MustRegister(certificateGauge{n.keys.live}, newMemoryGauge())
+	n.registry.MustRegister(certificateGauge{n.keys.live})
+	n.registry.MustRegister(newMemoryGauges()...)
 	return n, nil
 }
 
@@ -116,11 +117,12 @@ func Serve(ctx context.Context, file string) (err error) {
 	if err := telemetry.NewRaftSink(n.registry).Install(); err != nil {
 		return err
 	}
+	reloadCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	followMemoryLimit(reloadCtx)
 	if err := n.open(ctx); err != nil {
 		return err
 	}
-	reloadCtx, stop := context.WithCancel(ctx)
-	defer stop()
 	go n.reloadOnSignal(reloadCtx, hangUps, file)
 	go adjustGC(reloadCtx, n.cluster)
 	return n.run(ctx)
@@ -195,6 +197,9 @@ func clusterConfig(cfg config.Config, k keys) cluster.Config {
 	c := cluster.Config{
 		DataDir: cfg.DataDir, Listen: cfg.Peer.Listen, Advertise: cfg.Peer.Advertise, Seeds: cfg.Peer.Seeds,
 		BootstrapExpect: cfg.Peer.BootstrapExpect, Credentials: k.credentials, Keyring: k.keyring, Now: wallClock,
+	}
+	if !cfg.AllowFullMemory {
+		c.IsMemoryFull = isMemoryFull
 	}
 	if cfg.Dev && os.Getenv(config.NewKeysVariable) != "" {
 		c.Timing.Listen = time.Nanosecond

@@ -93,6 +93,9 @@ type Config struct {
 	// DrainDelay is how long a stopping node keeps serving after it reports not ready, so that load balancers have time to notice.
 	// It defaults to "5s".
 	DrainDelay time.Duration `yaml:"drain_delay"`
+	// AllowFullMemory makes this node always report that it has memory to spare. If every node sets it, the region accepts new data
+	// until the nodes run out of memory.
+	AllowFullMemory bool `yaml:"allow_full_memory,omitempty"`
 	// Dev relaxes checks for local development. For example, it allows cookies over plain HTTP, and identity providers on loopback.
 	// It must not be used in production, and requires "listen" and "ops_listen" to be loopback addresses.
 	Dev bool `yaml:"dev"`

@@ -70,6 +70,7 @@ type Parts struct {
 	ClientHeader   string
 	AppRequestRate int          // see httpapi.Deps
 	Ready          func() error // if nil, the node is always ready
+	RefusesGrowth  func() bool  // if nil, the region always has memory to spare
 	Dev            bool
 
 	Now      func() time.Time
@@ -141,6 +142,8 @@ func New(p Parts) (*Services, error) {
 		Now:      p.Now,
 		Cursors:  p.Keyring.Box("scim-cursor", identity.Region, identity.Cluster),
 		Metrics:  scim.NewMetrics(p.Registry),
+
+		RefusesGrowth: p.RefusesGrowth,
 	})
 	tokens := oauth.New(oauth.Deps{
 		Recorder: s.Recorder,
@@ -182,6 +185,7 @@ func New(p Parts) (*Services, error) {
 
 		IsAllowedReturnURL: s.Apps.IsAllowedReturnURL,
 		InvitationURL:      s.Local.InvitationURL,
+		RefusesGrowth:      p.RefusesGrowth,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the administration API: %w", err)
