@@ -58,24 +58,43 @@ install-files:
 	  tar -xm --no-same-owner -C $(DESTDIR)$(PREFIX)/share/doc/domicile
 	chmod -R u=rwX,go=rX $(DESTDIR)$(PREFIX)/share/doc/domicile
 
+# make package builds for both architectures, and every other target for this machine's. bin/domicile.deb is for the first in the list.
+ARCH = $(shell $(GO) env GOARCH)
+ARCHES = $(ARCH) $(if $(filter package,$(MAKECMDGOALS)),$(filter-out $(ARCH),amd64 arm64))
+
+.PHONY: deb
+deb: ## build a reproducible bin/domicile.deb and an archive (needs dpkg-deb and jq)
+	@set -e; for arch in $(ARCHES); do \
+	  export GO=$(GO) GOARCH=$$arch BIN=bin/package/$$arch/domicile OUT=bin; \
+	  $(GO) build -ldflags "-s -w $(LDFLAGS)" -o $$BIN ./cmd/domicile; deploy/package/build.sh; done
+	@. deploy/package/version.sh; cp "bin/$$(deb_file $(firstword $(ARCHES)))" bin/domicile.deb
+
+.PHONY: image
+image: deb ## build a reproducible OCI image in bin/, without a daemon or a registry (also needs apt-get)
+	@set -e; for arch in $(ARCHES); do deploy/package/image.sh $$arch bin; done
+
 .PHONY: package
-package: ## build a reproducible .deb and archive in bin/ (needs dpkg-deb and jq)
-	@mkdir -p bin
-	$(GO) build -ldflags "-s -w $(LDFLAGS)" -o bin/package/domicile ./cmd/domicile
-	@GO=$(GO) ARCH=$$($(GO) env GOARCH) BIN=bin/package/domicile OUT=bin deploy/package/build.sh
+package: image ## build the .deb, the archive and the image for ARCHES="amd64 arm64", the chart, and their checksums
+	@deploy/package/chart.sh bin
+	@deploy/package/checksums.sh bin $(ARCHES)
 
 .PHONY: package-check
 package-check: package ## install, upgrade and remove the .deb in a temporary root, and run the installed binary
 	deploy/package/check.sh
 
 .PHONY: install-check
-install-check: package jq ## follow docs/operate/install.md with the .deb, on hosts in namespaces (needs root, openssl and curl)
-	@test/require.sh iproute2
+install-check: deb jq ## follow docs/operate/install.md with the .deb, on hosts in namespaces (needs root, openssl and curl)
+	@test/require.sh iproute2 haproxy
 	test/install/check.sh $(ARGS)
 
 .PHONY: memory-check
 memory-check: build ## fill a region's memory under a real limit, in children of the test's own cgroup (needs write access to it)
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test -tags=nomsgpack,slow,cgroup -count=1 -run '^TestMemory_' $(ARGS) ./test/e2e
+
+.PHONY: image-check
+image-check: image ## run three nodes from the image with runc, and provision and sign in a user (needs root)
+	@test/require.sh iproute2 runc umoci
+	. deploy/package/version.sh; $(GO) run -exec 'unshare --net --pid --fork --kill-child --mount-proc' ./test/image -image "bin/$$(image_file $(ARCH))"
 
 .PHONY: run
 run: build ## run two regions with sample data, a demo identity provider and a mail sink locally (domicile dev)
@@ -191,7 +210,7 @@ chart-files: ## copy the alerts and the dashboard into the chart, where Flux wou
 	cp deploy/grafana/domicile.json deploy/chart/files/dashboard.json
 
 .PHONY: chart
-chart: build helm kubernetes etcd ## install the chart on a real API server, run its pods as processes, scale the region under load, and restore it
+chart: build helm kubernetes etcd jq ## install the chart on a real API server, run its pods as processes, scale the region under load, and restore it
 	$(GO) run ./test/chart -binary $(BIN)
 
 .PHONY: helm

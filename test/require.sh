@@ -7,7 +7,7 @@ set -euo pipefail
 is_installed() {
     case $1 in
     postgresql) command -v initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' ;;
-    pgbouncer | nginx) command -v "$1" || test -x "/usr/sbin/$1" ;;
+    haproxy | pgbouncer | nginx) command -v "$1" || test -x "/usr/sbin/$1" ;;
     etcd-server) command -v etcd ;;
     iproute2) command -v ip ;;
     *) command -v "$1" ;;
@@ -38,7 +38,7 @@ install_postgresql() (
 install_program() {
     case $1 in
     postgresql) install_postgresql ;;
-    pgbouncer | nginx) unpack "$1" "/usr/sbin/$1" ;;
+    haproxy | pgbouncer | nginx) unpack "$1" "/usr/sbin/$1" ;;
     promtool) # Debian 12 has it only in the package prometheus.
         if [ -n "$(apt-cache show promtool 2>/dev/null)" ]; then apt-get install -y -qq promtool; else unpack prometheus /usr/bin/promtool; fi ;;
     *) apt-get install -y -qq "$1" ;;

@@ -37,7 +37,7 @@ func TestChart_hasNoSymlinks(t *testing.T) {
 
 func TestChart_declaresVersions(t *testing.T) {
 	number, _, _ := strings.Cut(release.Version(), "-")
-	for _, want := range []string{"\nappVersion: " + number + "\n", "\nkubeVersion: "} {
+	for _, want := range []string{"\nversion: " + number[1:] + ".0\n", "\nappVersion: " + number + "\n", "\nkubeVersion: "} {
 		if !strings.Contains(readDeployFile(t, "chart/Chart.yaml"), want) {
 			t.Errorf("Chart.yaml lacks %q", want)
 		}

@@ -1,6 +1,6 @@
 # One release is one region; see docs/operate/kubernetes.md. The nodes are named after the release: us-0, us-1 and so on.
 
-# Required: your build of deploy/Containerfile, with a tag or a digest.
+# Required: the image from `make image` in your registry, with a tag or a digest.
 image: ""
 imagePullSecrets: []
 
@@ -38,7 +38,7 @@ service:
   externalTrafficPolicy: ""         # Local preserves client addresses with a LoadBalancer
   annotations: {}
 
-# Each node's volume. Kubernetes does not let an upgrade change these.
+# Each node's volume. Kubernetes does not let an upgrade change these. To change the size, see docs/operate/volumes.md.
 storage:
   size: 20Gi
   className: ""

@@ -4,8 +4,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ "$(id -u)" = 0 ] || exec unshare --map-root-user "$0" "$@"
-deb=$(ls -t bin/domicile_*.deb | head -1)
-archive=$(ls -t bin/domicile-*.tar.gz | head -1)
+. deploy/package/version.sh
+arch=$(go env GOARCH)
+deb=bin/domicile.deb
+archive=bin/$(archive_file "$arch")
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 mkdir -p "$root"/var/lib/dpkg/{info,updates,triggers}
@@ -45,9 +47,11 @@ helps() {
 
 git -c safe.directory='*' archive HEAD internal/release/archive.txt | tar -xO | grep -q "^$commit" || fail "an archive of the source does not report its commit"
 
-before=$(sha256sum "$deb" "$archive")
-make --silent package >/dev/null
-[ "$before" = "$(sha256sum "$deb" "$archive")" ] || fail "the build is not reproducible"
+before=$(<bin/SHA256SUMS)
+make --silent package ARCHES="$arch" >/dev/null
+! grep -vxFf <(echo "$before") bin/SHA256SUMS || fail "these files are not reproducible"
+(cd bin && sha256sum --quiet --check SHA256SUMS) || fail "the checksums are wrong"
+cmp "$deb" "bin/$(deb_file "$arch")" || fail "$deb is not this machine's package"
 
 dpkg_in --install "$deb"
 runs "$root/usr/bin/domicile"

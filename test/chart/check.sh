@@ -21,6 +21,14 @@ for values in *.yaml; do
   done
 done
 
+# The packaged chart has the version of the build, and renders like its source.
+packaged=$(mktemp -d)
+archive=$(../../../deploy/package/chart.sh "$packaged")
+run lint --strict --quiet "$archive"
+[ "$archive" = "$packaged/domicile-$(helm show chart "$archive" | sed -n 's/^version: //p').tgz" ] || fail "$archive has another version"
+diff <(render -f full.yaml) <(chart=$archive render -f full.yaml) || fail "the packaged chart differs from its source"
+rm -r "$packaged"
+
 has 'whenScaled: Retain, whenDeleted: Retain'
 has '"uid": "domicile"' -f full.yaml
 has 'alert: DomicileNoLeader' -f operators.yaml

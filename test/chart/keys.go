@@ -2,48 +2,60 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 const publicHost = "us.domicile.example"
 
-// createSecrets creates the Secrets that the manual requires. It also creates an HTTP client that trusts the public
-// certificate.
-func (s *scenario) createSecrets(ctx context.Context) (errs error) {
-	pki := func(dir string, args ...string) {
-		errs = errors.Join(errs,
-			runProgram(ctx, s.binary, append(append([]string{"pki"}, args...), "--dir", filepath.Join(s.dir, dir))...))
+// createSecrets follows the manual to create the keys and Secrets. It also creates an HTTP client that trusts the public
+// certificate, whose CA no pod trusts.
+func (s *scenario) createSecrets(ctx context.Context) error {
+	commands, err := readCommands("kubernetes.md", "Create the keys")
+	if err != nil {
+		return err
 	}
-	read := func(file string) []byte {
-		content, err := os.ReadFile(filepath.Join(s.dir, file))
-		errs = errors.Join(errs, err)
-		return content
+	// The namespace already exists, with the label that enforces the restricted standard.
+	commands = strings.Replace(commands, "kubectl create namespace", "kubectl get namespace", 1)
+	err = s.runScript(ctx, `cd "$HOME"
+		domicile pki init --region web --dir web
+		domicile pki node --dir web --node public --host `+publicHost+`
+		cp web/public.* .
+		kubectl create secret generic too-much --from-literal=ca.key=key
+		`+commands)
+	if err != nil {
+		return err
 	}
-	s.operator = rand.Text()
-	pki("pki", "init", "--region", "us")
-	keys := object{"ca.pem": read("pki/ca.pem"), "keyring.json": read("pki/keyring.json"), "operator-token": []byte(s.operator)}
-	for n := range 7 {
-		node := fmt.Sprint("us-", n)
-		pki("pki", "node", "--node", node, "--host", node)
-		keys[node+".pem"], keys[node+".key"] = read("pki/"+node+".pem"), read("pki/"+node+".key")
+	token, err := os.ReadFile(filepath.Join(s.dir, "us", "operator-token"))
+	if err != nil {
+		return err
 	}
-	pki("web", "init", "--region", "web") // a CA that no pod trusts
-	pki("web", "node", "--node", "public", "--host", publicHost)
-	for name, data := range map[string]object{
-		"us-keys":  keys,
-		"us-tls":   {"tls.crt": read("web/public.pem"), "tls.key": read("web/public.key")},
-		"too-much": {"ca.key": []byte("a key")},
-	} {
-		errs = errors.Join(errs, s.kube.post(ctx, core+"/secrets", object{"metadata": object{"name": name}, "data": data}))
+	s.operator = strings.TrimSpace(string(token))
+	if s.client, err = newTLSClient(filepath.Join(s.dir, "web", "ca.pem"), publicHost); err != nil {
+		return err
 	}
-	var err error
-	s.client, err = newTLSClient(filepath.Join(s.dir, "web", "ca.pem"), publicHost)
 	// Disable keep-alives, so that every request is load balanced separately and net/http never retries a request.
 	s.client.Transport.(*http.Transport).DisableKeepAlives = true
-	return errors.Join(errs, err)
+	return nil
+}
+
+// completeRecoveryFile follows the manual, and checks that doctor accepts the file only afterward.
+func (s *scenario) completeRecoveryFile(ctx context.Context) error {
+	var pod struct{ Status struct{ PodIP string } }
+	commands, err := readCommands("kubernetes.md", "Complete the recovery file")
+	if err := errors.Join(err, s.kube.get(ctx, core+"/pods/us-0", &pod)); err != nil {
+		return err
+	}
+	// This stands in for kubectl port-forward, which needs a kubelet.
+	if err := forwardPort(ctx, "127.0.0.1", 7950, func() string { return pod.Status.PodIP + ":7946" }); err != nil {
+		return err
+	}
+	return s.runScript(ctx, `cd "$HOME"
+		verdict() { domicile doctor --recovery us/us.recovery -o json | jq -r '.. | select(.check? == "recovery").status'; }
+		test "$(verdict)" = failed
+		`+commands+`
+		test "$(verdict)" = ok`)
 }

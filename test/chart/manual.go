@@ -10,16 +10,25 @@ import (
 	"strings"
 )
 
-// runDocsSection runs all commands in a section of docs/operate/restore-kubernetes.md.
-func (s *scenario) runDocsSection(ctx context.Context, heading string) error {
-	manual, err := os.ReadFile("docs/operate/restore-kubernetes.md")
+// readCommands returns all commands in a section of a page in docs/operate.
+func readCommands(page, heading string) (string, error) {
+	manual, err := os.ReadFile("docs/operate/" + page)
 	_, section, _ := strings.Cut(string(manual), "# "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	commands := regexp.MustCompile(`(?m)^ {4,}\S.*$`).FindAllString(section, -1)
 	if err != nil || len(commands) == 0 {
-		return errors.Join(fmt.Errorf("the manual has no commands under %q", heading), err)
+		return "", errors.Join(fmt.Errorf("the manual has no commands under %q", heading), err)
 	}
-	return s.runScript(ctx, strings.Join(commands, "\n"))
+	return strings.Join(commands, "\n"), nil
+}
+
+// runDocsSection runs all commands in a section of a page in docs/operate.
+func (s *scenario) runDocsSection(ctx context.Context, page, heading string) error {
+	commands, err := readCommands(page, heading)
+	if err != nil {
+		return err
+	}
+	return s.runScript(ctx, commands)
 }
 
 // runScript runs a Bash script in an operator's environment. The script has access to the domicile binary, the region's

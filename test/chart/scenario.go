@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ const (
 // script.
 type step struct {
 	name, helm, manual, script string
+	page                       string // the page with the section, unless it is the restore guide
 	before, after              func(*scenario, context.Context) error
 	nodes                      int    // expected number of pods, all ready and voting
 	underLoad                  bool   // run the step under load; no request may fail
@@ -43,6 +45,11 @@ var steps = []step{
 		helm:  install + " -f test/chart/values/full.yaml",
 		nodes: 3,
 		after: (*scenario).checkMemoryLimit,
+	},
+	{name: "a larger size is rejected", helm: upgrade + "storage.size=40Gi", nodes: 3, wantErr: "Forbidden: updates to statefulset spec"},
+	{
+		name: "enlarge the volumes", before: (*scenario).allowExpansion, page: "volumes.md", manual: "On Kubernetes",
+		nodes: 3, underLoad: true, after: (*scenario).checkEnlarged,
 	},
 	{name: "3 → 5", helm: upgrade + "replicas=5", nodes: 5, underLoad: true, after: (*scenario).checkOpenShiftValues},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
@@ -63,7 +70,7 @@ var steps = []step{
 	{name: "0 → 3 is rejected", helm: upgrade + "replicas=3", wantErr: "start the region with 5 replicas"},
 	{name: "0 → 5", helm: upgrade + "replicas=5", nodes: 5},
 	{name: "uninstall", helm: "uninstall us"},
-	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5},
+	{name: "install again, without TLS", helm: install + " --set replicas=5", nodes: 5, after: (*scenario).completeRecoveryFile},
 	{name: "5 → 3, removing the leader", helm: upgrade + "replicas=3", nodes: 3, underLoad: true},
 	{
 		name: "change the configuration", before: (*scenario).createBackupVolumeClaim,
@@ -198,7 +205,7 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	earlier := readLogs(logs)
 	switch {
 	case step.manual != "":
-		err = s.runDocsSection(ctx, step.manual)
+		err = s.runDocsSection(ctx, cmp.Or(step.page, "restore-kubernetes.md"), step.manual)
 	case step.script != "":
 		err = s.runScript(ctx, step.script)
 	default:

@@ -1,14 +1,14 @@
 #!/bin/bash
-# Runs the commands of the manual, and the installation mistakes that it describes, with the package from `make package`. Each scenario runs in its
+# Runs the commands of the manual, and the installation mistakes that it describes, with the package from `make deb`. Each scenario runs in its
 # own network, mount and process namespaces, so it reaches nothing else and leaves nothing behind. The arguments select scenarios.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ "$(id -u)" = 0 ] || { echo "install: this test creates users and namespaces, so it must run as root" >&2; exit 1; }
-DEB=$PWD/$(ls -t bin/domicile_*.deb | head -1)
+DEB=$PWD/bin/domicile.deb
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 chmod 755 "$dir"
-[ $# -gt 0 ] || set -- manual one-node mistakes
+[ $# -gt 0 ] || set -- manual one-node mistakes haproxy
 
 declare -A running
 for scenario; do
