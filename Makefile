@@ -144,6 +144,7 @@ lint: ## run gofmt, vet and staticcheck on every module
 	$(GO) vet $(ALL_TAGS),clockshift ./cmd/domicile/node
 	$(STATICCHECK) $(ALL_TAGS),clockshift ./cmd/domicile/node
 	$(GO) vet $(ALL_TAGS),cgroup ./test/e2e
+	$(STATICCHECK) $(ALL_TAGS),cgroup ./test/e2e
 
 .PHONY: test-programs browser strace jq promtool postgresql pgbouncer nginx etcd
 test-programs: ## install the programs that make test needs, if they are missing (with sudo, unless you are root)

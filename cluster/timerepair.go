@@ -17,7 +17,7 @@ func (n *Node) RepairTime(ctx context.Context, actor string) error {
 		return err
 	}
 	clock := n.Clock()
-	if !clock.IsCompared || clock.isDoubtful() {
+	if !clock.IsCompared || clock.isDoubtful() || clock.LaterMedian.Sub(clock.Median) > ClockTolerance {
 		return directory.Errorf(directory.KindConflict, "",
 			"a majority of the voters does not confirm this node's clock; synchronize the clocks, and try again")
 	}
