@@ -34,8 +34,7 @@ type Actor struct {
 	isAwaited bool           // whether an administrator waits for this request: it is a token's first, or ends a report about a retired credential
 	types     *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
 	level     uint64         // ledger level in the request's most recent view
-
-	bulkRefusesGrowth func() bool // nil outside a bulk request
+	room      roomDecision   // whether the actor's writes may add much data
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was

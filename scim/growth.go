@@ -1,10 +1,6 @@
 package scim
 
-import (
-	"sync"
-
-	"domicile/fsm/command"
-)
+import "domicile/fsm/command"
 
 // A region without memory to spare still accepts changes up to these sizes, such as a new address or a new member.
 const (
@@ -17,13 +13,36 @@ const noRoomDetail = "the region is low on memory and accepts no new data; deact
 // IsRefusedGrowth reports whether a write failed only because the region has no memory to spare. Other writes may still succeed.
 func IsRefusedGrowth(err error) bool { return ToError(err).Detail == noRoomDetail }
 
+// roomDecision is the answer that all writes of an actor get, whatever the region's memory is by then.
+type roomDecision uint8
+
+const (
+	roomUndecided roomDecision = iota
+	roomGranted
+	roomRefused
+)
+
+// withOneRoomDecision makes all further writes of the actor get the same answer. The operations of a bulk request need that, because
+// they may refer to each other.
+func (e *Engine) withOneRoomDecision(a Actor) Actor {
+	if a.room == roomUndecided {
+		a.room = roomGranted
+		if e.RefusesGrowth != nil && e.RefusesGrowth() {
+			a.room = roomRefused
+		}
+	}
+	return a
+}
+
+// ExemptFromRoomCheck returns an actor whose writes are accepted although the region has no memory to spare.
+func (a Actor) ExemptFromRoomCheck() Actor {
+	a.room = roomGranted
+	return a
+}
+
 // checkRoom must be called before the first command of a write that adds much data.
 func (r *request) checkRoom() error {
-	refuses := r.RefusesGrowth
-	if r.bulkRefusesGrowth != nil {
-		refuses = r.bulkRefusesGrowth
-	}
-	if refuses != nil && refuses() {
+	if r.withOneRoomDecision(r.Actor).room == roomRefused {
 		return &Error{Status: statusUnavailable, Detail: noRoomDetail, RetryAfter: 60}
 	}
 	return nil
@@ -40,12 +59,4 @@ func (v *view) onlyAddsMuch(u *command.UpdateGroup) bool {
 		}
 	}
 	return len(u.Add) > smallGrowthMembers
-}
-
-// withOneRoomDecision makes all operations of a bulk request get the same answer, because they may refer to each other.
-func (e *Engine) withOneRoomDecision(a Actor) Actor {
-	if e.RefusesGrowth != nil {
-		a.bulkRefusesGrowth = sync.OnceValue(e.RefusesGrowth)
-	}
-	return a
 }

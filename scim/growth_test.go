@@ -3,7 +3,9 @@ package scim_test
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"domicile/scim"
@@ -65,6 +67,36 @@ func TestGrowth_isRefusedWhileAccessCanStillBeRemoved(t *testing.T) {
 		}
 		if response := scim.ToError(err); response.Status != http.StatusServiceUnavailable || response.RetryAfter == 0 {
 			t.Errorf("%s: the response is %+v", step.name, response)
+		}
+	}
+}
+
+func TestGrowth_acceptsPatchThatDeactivatesAndEnlarges(t *testing.T) {
+	env := newTestEnv(t)
+	id := env.create(t, scim.Users, userJSON("ann"))
+	env.RefusesGrowth = func() bool { return true }
+	for _, active := range []string{"True", "False"} {
+		body := fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[
+			{"op":"Replace","path":"active","value":%q},{"op":"Add","path":"title","value":%q}]}`, active, strings.Repeat("x", 2000))
+		_, err := env.Patch(t.Context(), env.actor, scim.Users, id, []byte(body), scim.Query{}, scim.Conditions{})
+		if isRefused := active == "True"; (err != nil) != isRefused || scim.IsRefusedGrowth(err) != isRefused {
+			t.Errorf("with active set to %s: %v", active, err)
+		}
+	}
+}
+
+func TestGrowth_isDecidedOnceForBulkRequest(t *testing.T) {
+	for isFullAtFirst, want := range map[bool][]string{false: {"201", "201", "201", "204"}, true: {"503", "503", "503", "204"}} {
+		env := newTestEnv(t)
+		leaver := env.create(t, scim.Users, userJSON("leaver"))
+		var calls atomic.Int32
+		env.RefusesGrowth = func() bool { return (calls.Add(1) == 1) == isFullAtFirst }
+		response := env.sendBulk(t,
+			bulkPostJSON("Users", "a", userJSON("a")), bulkPostJSON("Users", "b", userJSON("b")),
+			bulkPostJSON("Groups", "g", groupJSON("g")), fmt.Sprintf(`{"method":"DELETE","path":"/Users/%s"}`, leaver),
+		)
+		if got := response.statuses(); !slices.Equal(got, want) {
+			t.Errorf("the statuses are %v, want %v", got, want)
 		}
 	}
 }

@@ -61,6 +61,9 @@ func (s *Service) receiveArchive(ctx context.Context, call api.Call, in api.Impo
 		if err := s.checkImportable(view, id, &x); err != nil {
 			return api.Arrival{}, err
 		}
+		if err := s.CheckRoom(); err != nil { // Even a check decodes the whole organization.
+			return api.Arrival{}, err
+		}
 		c := command.Command{Organization: id, Actor: call.Actor, Payload: cmd}
 		isFinal, depth := x.Copy || x.Frozen != 0, state.WithLogRows
 		if !isFinal {

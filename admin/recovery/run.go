@@ -50,9 +50,6 @@ func (s *Service) previewRecovery(ctx context.Context, call api.Call, in api.Rec
 }
 
 func (s *Service) runRecovery(ctx context.Context, call api.Call, in api.Recovery) (api.Recovered, error) {
-	if err := s.CheckRoom(); err != nil {
-		return api.Recovered{}, err
-	}
 	r := &recovery{Recovery: in, service: s, call: call}
 	err := r.run(ctx)
 	return r.result, err
@@ -61,6 +58,9 @@ func (s *Service) runRecovery(ctx context.Context, call api.Call, in api.Recover
 // run recreates the organization if it was deleted, and then applies the steps that restore it from the backup.
 func (r *recovery) run(ctx context.Context) error {
 	s := r.service
+	if err := s.CheckRoom(); err != nil { // A preview also loads the organization from the backup.
+		return err
+	}
 	r.deadline = s.Now().Add(requestTimeout)
 	readCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

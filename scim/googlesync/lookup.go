@@ -101,6 +101,7 @@ func (r *run) provisionNewcomer(ctx, readCtx context.Context, id string, hasCrea
 	switch p := newPlanner(r.snapshot, read, r.now()); {
 	case hasCreated && p.users[id] != nil && p.hasAccess(p.users[id]), !hasCreated && p.planNewcomer(account):
 		p.planMemberships(account)
+		p.isForSignIn = true
 		return r.apply(ctx, &p.plan)
 	case p.awaitsFullRun(account):
 		return r.requestEarlyRun(ctx)

@@ -39,6 +39,8 @@ type plan struct {
 	waiting       directory.GoogleChanges
 	findings      *tally
 	root          directory.GoogleRoot
+
+	isForSignIn bool // whether the plan provisions one account that is signing in
 }
 
 // planner compares an organization with a reading. It has no side effects.

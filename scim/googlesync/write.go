@@ -45,6 +45,9 @@ func (r *run) apply(ctx context.Context, p *plan) error {
 	if err := r.begin(ctx, p); err != nil {
 		return err
 	}
+	if p.isForSignIn { // Sign-ins keep working when memory is low.
+		r.actor = r.actor.ExemptFromRoomCheck()
+	}
 	w := writer{r, p.bound, map[string]string{}}
 	var refusedGrowth error
 	for _, s := range steps {

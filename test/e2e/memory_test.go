@@ -19,7 +19,7 @@ import (
 )
 
 func TestMemory_regionStaysUpWhileProviderAddsTwiceWhatFits(t *testing.T) {
-	const limit = 192 << 20
+	const limit = 256 << 20 // This is about the least that scaling.md allows.
 	groups := newLimitedCgroups(t, 3, limit)
 	r := startRegion(t, func(o *region.Options) {
 		o.Launcher = func(n int) []string {
@@ -42,15 +42,15 @@ func TestMemory_regionStaysUpWhileProviderAddsTwiceWhatFits(t *testing.T) {
 		case strings.Contains(body, "low on memory"):
 			if refused++; refused == 100 {
 				f.setUserActive(t, r.Nodes[1], leaver, false)
+				if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], ada); resp.StatusCode != http.StatusForbidden {
+					t.Errorf("the leaver's sign-in ended with status %d", resp.StatusCode)
+				}
 			}
 		}
 	}
 	t.Logf("%d of %d users were created, and %d were refused", created, users, refused)
 	if created < users/10 || refused < users/2 {
 		t.Fatal("want at least a tenth created, and half refused")
-	}
-	if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], ada); resp.StatusCode != http.StatusForbidden {
-		t.Errorf("the leaver's sign-in ended with status %d", resp.StatusCode)
 	}
 	if _, resp := f.signIn(t, r.Nodes[0], r.Nodes[2], bob); resp.StatusCode != http.StatusOK {
 		t.Errorf("another sign-in ended with status %d", resp.StatusCode)
@@ -63,6 +63,11 @@ func TestMemory_regionStaysUpWhileProviderAddsTwiceWhatFits(t *testing.T) {
 		t.Errorf("the backup ended with status %d: %v", status, err)
 	}
 	mustSucceed(t, r.AwaitReady(t.Context())) // Nothing restarts a node that was killed.
+
+	mustSucceed(t, errors.Join(r.Nodes[2].Kill(), r.Nodes[2].Start(), r.AwaitReady(t.Context())))
+	if _, resp := f.signIn(t, r.Nodes[2], r.Nodes[2], bob); resp.StatusCode != http.StatusOK {
+		t.Errorf("after a full node was restarted, a sign-in ended with status %d", resp.StatusCode)
+	}
 }
 
 func (f *fixture) postUser(t *testing.T, node *region.Node, user any) (*http.Response, string) {
