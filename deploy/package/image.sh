@@ -14,11 +14,25 @@ umask 022
 packages=(base-files busybox-static ca-certificates)
 downloads=$PWD/bin/debian/$arch
 if [ ! -d "$downloads" ]; then
-    # With a state of its own, apt fetches another architecture without changing this machine.
     mkdir -p "$stage"/apt/{lists/partial,debs} "${downloads%/*}"
-    apt=(apt-get -qq -o "APT::Architecture=$(debian_arch "$arch")" -o "APT::Architectures=$(debian_arch "$arch")"
-        -o "Dir::State::Lists=$stage/apt/lists" -o Dir::State::Status=/dev/null -o "Dir::Cache=$stage/apt" -o "APT::Sandbox::User=$(id -un)")
-    (cd "$stage/apt/debs" && "${apt[@]}" update && "${apt[@]}" download "${packages[@]}") ||
+    # With a state of its own, apt fetches another architecture without changing this machine. The machine's hooks would refresh its
+    # software catalogs, which is slow.
+    cat >"$stage/apt/conf" <<CONF
+#clear APT::Architectures;
+#clear APT::Update;
+#clear Acquire::IndexTargets::deb::DEP-11;
+APT::Architecture "$(debian_arch "$arch")";
+APT::Architectures { "$(debian_arch "$arch")"; };
+APT::Sandbox::User "$(id -un)";
+Acquire::Languages "none";
+Acquire::Retries "3";
+Acquire::http::Timeout "30";
+Dir::Cache "$stage/apt";
+Dir::State::Lists "$stage/apt/lists";
+Dir::State::Status "/dev/null";
+CONF
+    apt=(apt-get -q -c "$stage/apt/conf")
+    (cd "$stage/apt/debs" && "${apt[@]}" update && "${apt[@]}" download "${packages[@]}") >&2 ||
         { echo "image: apt cannot download these packages for $arch: ${packages[*]}. Put their .deb files into $downloads" >&2; exit 1; }
     mv "$stage/apt/debs" "$downloads"
 fi
