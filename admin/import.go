@@ -189,6 +189,7 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: importer.TokenName}},
 		// An organization can import a token only once, so that a later import cannot bring back a revoked token.
 		Consume: sha256.Sum256(append([]byte("imported token\x00"+call.Organization), hash...)), ConsumeExpiry: never,
+		Era: state.LookupEra(ctx, s.Viewer),
 	})
 	switch directory.KindOf(err) {
 	case directory.KindReplayed:

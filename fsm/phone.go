@@ -37,7 +37,7 @@ func confirmPhone(tx *txn, o *state.Organization, p *command.ConfirmPhone) (comm
 	if p.Number == "" {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "number", "there is no phone number to confirm")
 	}
-	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, directory.PhoneCodeExpiry, "code"); refusal != nil {
+	if refusal := tx.checkSingleUse(p.Challenge, p.ChallengeExpiry, p.Era, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	tx.state.MarkTransactionUsed(p.Challenge, p.ChallengeExpiry)

@@ -12,7 +12,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	if r.RevertSeq != 0 {
 		return revertRootEmail(tx, o, r.RevertSeq)
 	}
-	if refusal := tx.checkSingleUse(r.Challenge, r.ChallengeExpiry, directory.SignInExpiry, "code"); refusal != nil {
+	if refusal := tx.checkSingleUse(r.Challenge, r.ChallengeExpiry, r.Era, "code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	old := o.Record()

@@ -9,12 +9,12 @@ import (
 )
 
 func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(cmd.Transaction, cmd.TransactionExpiry, directory.SignInExpiry, "sign-in"); refusal != nil {
+	if refusal := tx.checkSingleUse(cmd.Transaction, cmd.TransactionExpiry, cmd.Era, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	hasAssertion := cmd.Assertion != directory.Hash{}
 	if hasAssertion {
-		if refusal := tx.checkSingleUse(cmd.Assertion, cmd.AssertionExpiry, providerLifetime, "sign-in"); refusal != nil {
+		if refusal := tx.checkSingleUse(cmd.Assertion, cmd.AssertionExpiry, cmd.Era, "sign-in"); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
@@ -90,28 +90,19 @@ func suspendedError() *directory.Error {
 }
 
 // checkSingleUse rejects a single-use value that has already been used or has expired. The error message refers to the
-// value by the given noun, such as "sign-in". For the lifetime, see hasSingleUseExpired.
-func (tx *txn) checkSingleUse(hash directory.Hash, expires, lifetime directory.Time, noun string) *directory.Error {
+// value by the given noun, such as "sign-in".
+func (tx *txn) checkSingleUse(hash directory.Hash, expires directory.Time, era directory.Era, noun string) *directory.Error {
 	if tx.state.IsTransactionUsed(hash) {
 		return directory.Errorf(directory.KindReplayed, "", "this %s has already been used", noun)
 	}
-	if tx.hasSingleUseExpired(expires, lifetime) {
+	if tx.hasSingleUseExpired(expires, era) {
 		return directory.Errorf(directory.KindUnauthenticated, "", "the %s has expired; start again", noun)
 	}
 	return nil
 }
 
-// providerLifetime stands for a lifetime that an identity provider chooses. Such a value needs no check after a repair of the time: an
-// assertion belongs to a transaction, and a logout only ends access.
-const providerLifetime = 0
-
-// hasSingleUseExpired also counts a value as expired if it is from before a repair of the time, and may have been used. The lifetime
-// tells when it was issued.
-func (tx *txn) hasSingleUseExpired(expires, lifetime directory.Time) bool {
-	if expires < tx.now {
-		return true
-	}
-	return lifetime != providerLifetime && tx.state.LatestTimeRepair().MayHaveForgotten(expires, lifetime, tx.now)
+func (tx *txn) hasSingleUseExpired(expires directory.Time, era directory.Era) bool {
+	return expires < tx.now || era != tx.state.Era()
 }
 
 func (tx *txn) checkSessionHashUnused(hash directory.Hash) *directory.Error {
@@ -165,7 +156,8 @@ func closeSession(tx *txn, s *command.CloseSession) (command.Result, *directory.
 func endSessions(tx *txn, o *state.Organization, e *command.EndSessions) (command.Result, *directory.Error) {
 	once := e.Once != directory.Hash{}
 	if once {
-		if refusal := tx.checkSingleUse(e.Once, e.OnceExpiry, providerLifetime, "logout"); refusal != nil {
+		// A logout only ends access, so it is valid in any era.
+		if refusal := tx.checkSingleUse(e.Once, e.OnceExpiry, tx.state.Era(), "logout"); refusal != nil {
 			return command.Result{}, refusal
 		}
 	}
@@ -283,7 +275,7 @@ func touchSession(tx *txn, use *command.SessionUse) bool {
 }
 
 func addApplicationToSession(tx *txn, o *state.Organization, j *command.JoinSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(j.Code, j.CodeExpiry, directory.AuthorizationCodeExpiry, "authorization code"); refusal != nil {
+	if refusal := tx.checkSingleUse(j.Code, j.CodeExpiry, j.Era, "authorization code"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	session, ok := tx.state.Session(j.Session)

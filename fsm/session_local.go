@@ -13,7 +13,7 @@ import (
 const rootKey = "\x00root"
 
 func openLocalSession(tx *txn, o *state.Organization, cmd *command.OpenLocalSession) (command.Result, *directory.Error) {
-	if refusal := tx.checkSingleUse(cmd.Challenge, cmd.ChallengeExpiry, directory.SignInExpiry, "sign-in"); refusal != nil {
+	if refusal := tx.checkSingleUse(cmd.Challenge, cmd.ChallengeExpiry, cmd.Era, "sign-in"); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if refusal := tx.checkSessionHashUnused(cmd.Hash); refusal != nil {

@@ -12,6 +12,8 @@ import (
 const (
 	oneMinute = hour / 60
 	oneYear   = 365 * oneDay
+
+	signInExpiry = 15 * oneMinute
 )
 
 func newLedgerWithTimeRepair(t *testing.T) *ledger {
@@ -45,10 +47,10 @@ func (l *ledger) jumpAhead(by directory.Time) {
 	l.mustApply("", &command.AckMessages{})
 }
 
-// newSignIn is like signInCommand, with the expiry that the services use.
+// newSignIn is like signInCommand, with the expiry and the era that the services use.
 func (l *ledger) newSignIn(user, n int) *command.OpenSession {
 	c := l.signInCommand(user, n)
-	c.TransactionExpiry = l.now + directory.SignInExpiry
+	c.TransactionExpiry, c.Era = l.now+signInExpiry, l.fsm.View().Era()
 	return c
 }
 
@@ -66,7 +68,7 @@ func TestRepairTime_acceptsOnlySignInsThatBeginAfterward(t *testing.T) {
 		l.now += ahead
 		usedAhead := l.newSignIn(0, 2)
 		l.mustApply("acme", usedAhead)
-		l.now += directory.SignInExpiry + 1
+		l.now += signInExpiry + 1
 
 		l.repairTime(testEpoch + oneMinute)
 		l.mustReject("acme", usedBefore, directory.KindUnauthenticated)
@@ -75,6 +77,9 @@ func TestRepairTime_acceptsOnlySignInsThatBeginAfterward(t *testing.T) {
 		if l.hasSession(1) || l.hasSession(2) || !l.hasSession(3) {
 			t.Errorf("%d ahead: only the session from after the repair must exist", ahead)
 		}
+		l.now = usedAhead.TransactionExpiry - oneMinute // Real time reaches the sign-in from the future.
+		l.mustApply("", &command.AckMessages{})
+		l.mustReject("acme", usedAhead, directory.KindUnauthenticated)
 	}
 }
 

@@ -90,7 +90,7 @@ func checkAuthorizationUnused(tx *txn, cmd *command.CreateToken) *directory.Erro
 		return nil
 	case tx.state.IsTransactionUsed(cmd.Consume):
 		return directory.Errorf(directory.KindReplayed, "", "the OAuth authorization has already been used")
-	case tx.hasSingleUseExpired(cmd.ConsumeExpiry, directory.SCIMApprovalExpiry):
+	case tx.hasSingleUseExpired(cmd.ConsumeExpiry, cmd.Era):
 		return directory.Errorf(directory.KindUnauthenticated, "", "the OAuth authorization has expired; start again")
 	}
 	return nil

@@ -68,7 +68,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 		cmd.Previous = p.previous
 	}
 	if p.level >= command.Level25 {
-		cmd.Rule = p.Rule
+		cmd.Rule, cmd.Era = p.Rule, t.Era
 	}
 	// The remaining fields are set only for connections that already require their level.
 	cmd.GroupStatus, cmd.Groups = p.groups.forLevel(p.level)

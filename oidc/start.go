@@ -81,6 +81,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		return Redirect{}, refusal
 	}
 	t := s.newTransaction(connection, req.ReturnTo)
+	t.Era = state.LookupEra(ctx, s.deps.Viewer)
 	var redirect Redirect
 	if connection.IsSAML() {
 		redirect, refusal = s.buildSAMLRequest(connection, t, req)

@@ -48,6 +48,7 @@ type transaction struct {
 	// Session is the hash of the browser's session cookie at the start. It is stored only if the identity provider responds
 	// with a form post, because browsers omit the session cookie from such a request.
 	Session directory.Hash `json:"session,omitzero"`
+	Era     directory.Era  `json:"era,omitempty"`
 }
 
 func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }

@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
@@ -38,10 +39,11 @@ const (
 // challenge is the state of a pending confirmation. It is encrypted and stored only in the user's browser, so any node
 // can complete the confirmation.
 type challenge struct {
-	ID      string `json:"id"`
-	Number  string `json:"number"`
-	Code    []byte `json:"code"` // hash of the code
-	Expires int64  `json:"exp"`
+	ID      string        `json:"id"`
+	Number  string        `json:"number"`
+	Code    []byte        `json:"code"` // hash of the code
+	Expires int64         `json:"exp"`
+	Era     directory.Era `json:"era,omitempty"`
 }
 
 func (c *challenge) hashCode(code string) directory.Hash {
@@ -77,7 +79,7 @@ func (s *Service) SendCode(ctx context.Context, call api.Call) (sealed string, s
 	// The modulo bias is negligible: at most 2^-37.
 	code := fmt.Sprintf("%0*d", codeDigits, binary.BigEndian.Uint64(random[:8])%100_000_000)
 	expires := s.Now().Add(CodeTTL)
-	c := challenge{ID: seal.NewID(), Number: number, Expires: expires.Unix()}
+	c := challenge{ID: seal.NewID(), Number: number, Expires: expires.Unix(), Era: state.LookupEra(ctx, s.Viewer)}
 	hash := c.hashCode(code)
 	c.Code = hash[:]
 	if err := s.send(ctx, Message{ID: c.ID, To: number, Text: s.formatMessage(code), Code: code}); err != nil {
@@ -146,7 +148,7 @@ func (s *Service) Confirm(ctx context.Context, call api.Call, sealed string, in 
 	}
 	_, err = s.Propose(ctx, call, &command.ConfirmPhone{
 		User: directory.ResourceID(call.User), Number: c.Number, Challenge: seal.HashToken("telephone challenge " + c.ID),
-		ChallengeExpiry: directory.Time(time.Unix(c.Expires, 0).Add(clockSkewMargin).UnixMicro()),
+		ChallengeExpiry: directory.Time(time.Unix(c.Expires, 0).Add(clockSkewMargin).UnixMicro()), Era: c.Era,
 	})
 	if err != nil {
 		return api.OwnPhone{}, err

@@ -267,3 +267,15 @@ func TestSendCode_reportsSenderErrors(t *testing.T) {
 		t.Errorf("%+v, %v", n, err)
 	}
 }
+
+func TestConfirm_acceptsOnlyCodesFromAfterRepairOfTime(t *testing.T) {
+	h := newHarness(t, directory.PhonePolicy{MustConfirm: true})
+	challenge, code := h.requestCode("ada", provided)
+	h.JumpAndRepair()
+	_, err := h.confirm("ada", challenge, code)
+	wantError(t, "a code from before the repair", err, directory.KindUnauthenticated, "has expired")
+	challenge, code = h.requestCode("ada", provided)
+	if _, err := h.confirm("ada", challenge, code); err != nil {
+		t.Error(err)
+	}
+}

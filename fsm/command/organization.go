@@ -108,7 +108,8 @@ type MoveRoot struct {
 	// Challenge identifies the code that was sent to the new email address. The command consumes the code.
 	Challenge       directory.Hash
 	ChallengeExpiry directory.Time
-	RevertSeq       uint64 // Seq of the change to revert; if set, all other fields are zero
+	RevertSeq       uint64        // Seq of the change to revert; if set, all other fields are zero
+	Era             directory.Era // of the challenge
 }
 
 func (*MoveRoot) Kind() Kind { return KindMoveRoot }
@@ -118,4 +119,5 @@ func (r *MoveRoot) fields(f wire.Fields) {
 	f.Fixed(r.Challenge[:])
 	wire.Int(f, &r.ChallengeExpiry)
 	wire.Uint(f, &r.RevertSeq)
+	f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &r.Era) })
 }

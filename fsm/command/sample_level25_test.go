@@ -53,6 +53,12 @@ var level25Samples = []command.Payload{
 	&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive", Rule: directory.RuleHeld}}},
 	&command.NoteTimeJump{To: start + 2*directory.MaxTimeJump},
 	&command.RepairTime{To: start - 2*directory.MinTimeRepair},
+	&command.OpenSession{ID: "session", User: "hire", Connection: "google", Subject: "1001", Era: 7},
+	&command.OpenLocalSession{ID: "session", Email: "ada@acme.example", Era: 7},
+	&command.JoinSession{Application: "application", Era: 7},
+	&command.MoveRoot{From: "ada@acme.example", To: "bob@acme.example", Era: 7},
+	&command.ConfirmPhone{User: "hire", Number: "+15550100", Era: 7},
+	&command.CreateToken{Tokens: []command.NewToken{{ID: "token"}}, Consume: directory.Hash{1}, Era: 7},
 
 	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
 		Connection: "google", ClientID: "client", Customer: "C01", Token: []byte("sealed token"), Administrator: "ada@acme.example", Expires: 8,

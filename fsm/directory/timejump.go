@@ -17,6 +17,10 @@ type TimeJump struct {
 	Until Time // when the delay ends
 }
 
+// Era identifies the period between two repairs of the ledger's time. It is the seq of the repair that began it, or 0 before the first.
+// A single-use value is valid only in the era that issued it, because a wrong time may have swept the record of its use.
+type Era uint64
+
 // TimeRepair records that an operator set the ledger's time back.
 type TimeRepair struct {
 	Seq      uint64
@@ -29,21 +33,3 @@ func (r TimeRepair) IsOutdatedTimestamp(at, now Time) bool {
 	const second, inFlightFor = 1_000_000, 60_000_000
 	return r.Seq != 0 && now < r.To+inFlightFor && max(at-r.From, r.From-at) < second
 }
-
-// MayHaveForgotten reports whether the ledger may have swept the record that a single-use value was used, while its time was ahead.
-// That is true of a value that had expired by that time, unless it was issued since the repair.
-func (r TimeRepair) MayHaveForgotten(expires, lifetime, now Time) bool {
-	const rounding = 1_000_000 // Some expiries are whole seconds.
-	issued := expires - lifetime
-	isIssuedSinceRepair := issued > r.To-rounding && issued <= now+MinTimeRepair
-	return expires < r.From && !isIssuedSinceRepair
-}
-
-// The time between the creation of a single-use value and the expiry that its command states. The services' tests compare these with
-// their own lifetimes.
-const (
-	SignInExpiry            = hour / 4 // of a transaction at an identity provider, an emailed code and a passkey's challenge
-	AuthorizationCodeExpiry = hour / 60
-	PhoneCodeExpiry         = hour / 6
-	SCIMApprovalExpiry      = 11 * hour / 60
-)

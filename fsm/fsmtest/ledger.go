@@ -143,6 +143,15 @@ func (l *Ledger) MustApplyMany(org directory.OrganizationID, n int, payload func
 	}
 }
 
+// JumpAndRepair moves the ledger's time 20 minutes ahead, and repairs it.
+func (l *Ledger) JumpAndRepair() {
+	l.t.Helper()
+	correct := directory.Time(l.Now().UnixMicro())
+	l.Advance(20 * time.Minute)
+	l.MustApply("", &command.RepairTime{To: correct})
+	l.Advance(-20 * time.Minute)
+}
+
 func (l *Ledger) apply(c command.Command) (command.Result, error) {
 	results, err := l.applyEntry([]command.Command{c})
 	if err != nil {

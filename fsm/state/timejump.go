@@ -1,6 +1,8 @@
 package state
 
 import (
+	"context"
+
 	"domicile/fsm/directory"
 	"domicile/fsm/wire"
 )
@@ -68,6 +70,18 @@ func (t *tables) retentionTime(now directory.Time) directory.Time {
 
 // LatestTimeRepair returns the latest repair of the ledger's time, or the zero value.
 func (t *tables) LatestTimeRepair() directory.TimeRepair { return t.corrections.repair }
+
+// Era returns the current era.
+func (t *tables) Era() directory.Era { return directory.Era(t.corrections.repair.Seq) }
+
+// LookupEra returns the era for a new single-use value. A node that has no view returns 0, which is correct unless the time was repaired.
+func LookupEra(ctx context.Context, viewer Viewer) directory.Era {
+	view, err := viewer.View(ctx, Local())
+	if err != nil {
+		return 0
+	}
+	return view.Era()
+}
 
 // EarliestTimeAfter returns a time that no change after an earlier view precedes. That is the earlier view's timestamp, unless the
 // time has been repaired since.

@@ -22,9 +22,7 @@ var timeRules = map[byte]timeRule{
 	frameGroupConfirmation: inOrganization(limitGroupConfirmations),
 
 	// Nothing expires later than if it were written now.
-	frameAttempt: editRecords(Attempts, func(r *timeRepairer, a *directory.AttemptCounter) bool {
-		return limit(&a.Expires, r.To+directory.MaxAttemptTTL)
-	}),
+	frameAttempt: editRecords(Attempts, func(r *timeRepairer, a *directory.AttemptCounter) bool { return r.keepRemainingLifetime(&a.Expires) }),
 	frameStaged: editRecords(StagedChanges, func(r *timeRepairer, c *directory.StagedChange) bool {
 		return limit(&c.Expires, r.To+directory.StagedTTL)
 	}),
@@ -86,7 +84,8 @@ var timeRules = map[byte]timeRule{
 	frameConnectionFact: nil, frameFormerGroup: nil, frameBlock: nil, frameAbsence: nil, frameRefusedAccount: nil,
 
 	// An administrator chose these expiries.
-	frameGrant: nil, frameInvitation: nil,
+	frameGrant:      nil,
+	frameInvitation: editRecords(Invitations, func(r *timeRepairer, i *directory.Invitation) bool { return r.clamp(&i.Sent) }),
 
 	// These have no times, or none that decides access or a deletion.
 	frameSettings: nil, frameQuiet: nil, frameFounded: nil, frameChecksum: nil, frameTimeCorrections: nil, frameKnownNode: nil,

@@ -26,6 +26,8 @@ type accessToken struct {
 	// chain, whose ID is Seq.
 	InChain bool `json:"c,omitempty"`
 	Bound   bool `json:"b,omitempty"` // set for the opaque token of a grant that was bound at sign-in
+	// Era is set for a machine client, which has no session that a repair of the time could end.
+	Era directory.Era `json:"era,omitempty"`
 }
 
 // lookupAccessTokenPrincipal is like lookupTokenPrincipal, but also returns false if the token's refresh chain has ended.

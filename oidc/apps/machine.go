@@ -37,6 +37,7 @@ func (s *Service) issueMachineToken(view *state.View, client *directory.MachineC
 	now := s.now()
 	t := &accessToken{
 		Machine: client.ID, API: api.ID, Scopes: scopes, Issued: now, Expires: now + api.TokenLifetime(), Seq: client.Version,
+		Era: view.Era(),
 	}
 	claims, ok := s.lookupMachineClaims(view, t, api)
 	if !ok {
@@ -62,7 +63,7 @@ func selectMachineScopes(allowed, requested []string) ([]string, *authserver.Err
 func (s *Service) lookupMachineClaims(view *state.View, t *accessToken, api *directory.API) (APIClaims, bool) {
 	// A client that was revoked and then restored has a new version, so its earlier tokens stay revoked.
 	client, ok := view.MachineClient(t.Machine)
-	if !ok || client.Version != t.Seq {
+	if !ok || client.Version != t.Seq || t.Era != view.Era() {
 		return APIClaims{}, false
 	}
 	o, ok := view.Organization(client.Organization)

@@ -131,3 +131,12 @@ func TestMachineToken_staysRevokedWhenClientIsRestored(t *testing.T) {
 	h.assertActive(invoices, token, false)
 	h.assertActive(invoices, h.obtainMachineToken().Access, true)
 }
+
+func TestMachineToken_endsWhenTimeIsRepaired(t *testing.T) {
+	h := newAPIHarness(t)
+	h.addMachineClient()
+	token := h.obtainMachineToken().Access
+	h.JumpAndRepair()
+	h.assertActive(invoices, token, false)
+	h.assertActive(invoices, h.obtainMachineToken().Access, true)
+}

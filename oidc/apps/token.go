@@ -128,7 +128,7 @@ func (s *Service) addApplicationToSession(
 ) (uint64, error) {
 	code := directory.Hash(sha256.Sum256([]byte("application code " + c.ID)))
 	result, err := s.proposeAsApplication(ctx, a, session, &command.JoinSession{
-		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires,
+		Session: session.Hash, Application: a.ID, CodeExpiry: c.Expires, Era: c.Era,
 		Code: code, Chain: a.RefreshTokens && a.IsPublic(),
 	})
 	switch directory.KindOf(err) {

@@ -344,6 +344,18 @@ func TestToken_rejectsStaleCode(t *testing.T) {
 	assertOAuthError(t, err, authserver.CodeInvalidClient, false)
 }
 
+func TestToken_acceptsOnlyCodesFromAfterRepairOfTime(t *testing.T) {
+	h := newHarness(t)
+	cookie := h.signIn(rosa, time.Time{})
+	code := h.mustAuthorize(cookie)
+	h.JumpAndRepair()
+	_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
+	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
+	if _, err := h.IssueTokens(t.Context(), codeGrantRequest(h.mustAuthorize(cookie))); err != nil {
+		t.Error(err)
+	}
+}
+
 // Tokens expire no later than their session.
 func TestToken_expiresWithSession(t *testing.T) {
 	h := newHarness(t)

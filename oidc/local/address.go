@@ -52,7 +52,7 @@ func (s *Service) requestEmailChange(ctx context.Context, p Caller, input string
 	if !allowed {
 		return Cookie{}, newRefusal(ReasonTooManyEmails, nil)
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	c.Organization, c.Email, c.Code = root.account.organization.ID, email, newEmailCode()
 	cookie, refusal := s.sealChallenge(purposeAddress, &c)
 	if refusal != nil {
@@ -117,7 +117,7 @@ func (s *Service) confirmEmailChange(
 		return EmailChange{}, newRefusal(ReasonCodeWrong, nil)
 	}
 	_, err := s.propose(ctx, c.Organization, root.account.actor(p.Session.ID), &command.MoveRoot{
-		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retentionDeadline(),
+		From: root.account.email, To: c.Email, Challenge: c.hash(), ChallengeExpiry: c.retentionDeadline(), Era: c.Era,
 	})
 	if err != nil {
 		return EmailChange{}, newRefusal(emailChangeRefusalReason(err), err)

@@ -2,10 +2,12 @@ package local
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"time"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
 
@@ -38,9 +40,10 @@ const (
 // challenge holds the state of a sign-in or passkey registration in progress. It is stored only in a sealed cookie. Any
 // node can therefore complete the flow, but only for the browser that started it.
 type challenge struct {
-	Format  int    `json:"v"`
-	ID      string `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
-	Expires int64  `json:"exp"`
+	Format  int           `json:"v"`
+	ID      string        `json:"id"` // shared by all steps of a sign-in; the ledger accepts each ID only once
+	Expires int64         `json:"exp"`
+	Era     directory.Era `json:"era,omitempty"`
 	// Decoy marks a fake challenge, such as one issued for an unknown email address or after a failed first step. A
 	// decoy looks like a real challenge, but its code is never sent or accepted.
 	Decoy             bool   `json:"void"`
@@ -82,8 +85,10 @@ func (s *Service) cookieName(p challengePurpose) string {
 	return "__Host-" + string(p)
 }
 
-func (s *Service) newChallenge() challenge {
-	return challenge{Format: challengeFormat, ID: seal.NewID(), Expires: s.deps.Now().Add(challengeLifetime).Unix()}
+func (s *Service) newChallenge(ctx context.Context) challenge {
+	return challenge{
+		Format: challengeFormat, ID: seal.NewID(), Expires: s.deps.Now().Add(challengeLifetime).Unix(), Era: state.LookupEra(ctx, s.deps.Viewer),
+	}
 }
 
 // sealChallenge pads and encrypts c and returns it as a cookie.

@@ -55,7 +55,7 @@ func (s *Service) offerChoice(ctx context.Context, view *state.View, c *challeng
 		return nil, newRefusal(ReasonReplayed, nil)
 	}
 	cookie, refusal := s.sealChallenge(purposeChoice, &challenge{
-		Format: challengeFormat, ID: c.ID, Expires: c.Expires + int64(choiceGrace.Seconds()), Email: c.Email,
+		Format: challengeFormat, ID: c.ID, Expires: c.Expires + int64(choiceGrace.Seconds()), Era: c.Era, Email: c.Email,
 	})
 	if refusal != nil {
 		return nil, refusal

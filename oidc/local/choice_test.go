@@ -300,3 +300,15 @@ func TestChoice_limitsListButNotChoice(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestChoice_acceptsOnlyCodesFromAfterRepairOfTime(t *testing.T) {
+	h := newChoiceHarness(t)
+	browser := h.enterCode(h.requestCode(guestAddress))
+	h.JumpAndRepair()
+	if _, err := h.ChooseOrganization(t.Context(), browser, acme); err == nil {
+		t.Error("a code from before the repair opened a session")
+	}
+	if _, err := h.ChooseOrganization(t.Context(), h.enterCode(h.requestCode(guestAddress)), acme); err != nil {
+		t.Error(err)
+	}
+}

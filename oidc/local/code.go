@@ -37,7 +37,7 @@ func (s *Service) checkRecoveryCode(ctx context.Context, req RecoveryRequest) (C
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	hash := hashRecoveryCode(code)
 	c.FirstFactor = firstFactor{Recovery: hash[:]}
 	if acct, ok := findAccountByRecoveryCode(view, hash, email); ok {
@@ -89,7 +89,7 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 	if refusal != nil {
 		return Cookie{}, refusal
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	o, ok := findOrganization(view, slug, email)
 	if slug == "" {
 		memberships := findMemberships(view, email, s.now())

@@ -513,7 +513,7 @@ func FuzzOpenChallenge(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	c := s.newChallenge()
+	c := challenge{Format: challengeFormat, ID: seal.NewID(), Expires: time.Now().Add(challengeLifetime).Unix()}
 	cookie, _ := s.sealChallenge(purposeCode, &c)
 	f.Add(cookie.Value)
 	f.Add("")

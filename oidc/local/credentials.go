@@ -54,7 +54,7 @@ func (s *Service) listCredentials(ctx context.Context, p Caller) (Credentials, *
 		list.Passkeys, list.RemainingCodes = creds.Passkeys, len(creds.Recovery)
 	}
 	if list.RecentSignIn && len(list.Passkeys) < directory.MaxPasskeys {
-		list.Prompt, refusal = s.beginRegistration(owner.organization, &owner.account)
+		list.Prompt, refusal = s.beginRegistration(ctx, owner.organization, &owner.account)
 	}
 	return list, refusal
 }

@@ -187,7 +187,7 @@ func (s *Service) BeginEnrollment(ctx context.Context, token string) (Enrollment
 	if credentials, ok := e.organization.Credentials(e.account.email); ok {
 		page.Passkeys = len(credentials.Passkeys)
 	}
-	page.Prompt, refusal = s.beginRegistration(e.organization, &e.account)
+	page.Prompt, refusal = s.beginRegistration(ctx, e.organization, &e.account)
 	return page, s.logRefusal(ctx, "set up", refusal)
 }
 
@@ -277,7 +277,7 @@ func (s *Service) skipEnrollment(ctx context.Context, token, network string, bro
 	case e.account.kind != directory.AccountInvited:
 		return Cookie{}, newRefusal(ReasonNotAllowed, nil)
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	return s.issueCode(ctx, &c, &e.account, browser, network)
 }
 

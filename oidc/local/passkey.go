@@ -53,11 +53,11 @@ func (s *Service) SupportsPasskeys() bool { return s.relyingParty != nil }
 // BeginPasskeySignIn starts a sign-in with a passkey. It does not write to the ledger. If passkeys are not supported,
 // it returns an empty PasskeyPrompt. Any error is a *Refusal.
 func (s *Service) BeginPasskeySignIn(ctx context.Context) (PasskeyPrompt, error) {
-	prompt, refusal := s.beginPasskeySignIn()
+	prompt, refusal := s.beginPasskeySignIn(ctx)
 	return prompt, s.logRefusal(ctx, "ask", refusal)
 }
 
-func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
+func (s *Service) beginPasskeySignIn(ctx context.Context) (PasskeyPrompt, *Refusal) {
 	if s.relyingParty == nil {
 		return PasskeyPrompt{}, nil
 	}
@@ -65,7 +65,7 @@ func (s *Service) beginPasskeySignIn() (PasskeyPrompt, *Refusal) {
 	if err != nil {
 		return PasskeyPrompt{}, newRefusal(ReasonInternal, err)
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	c.WebAuthnChallenge = session.Challenge
 	return s.newPasskeyPrompt(purposeAssert, &c, request.Response)
 }
@@ -223,7 +223,7 @@ func credentialParameters() []protocol.CredentialParameter {
 }
 
 // beginRegistration starts the registration of a passkey for an account (WebAuthn §5.1.3).
-func (s *Service) beginRegistration(o *state.Organization, acct *account) (PasskeyPrompt, *Refusal) {
+func (s *Service) beginRegistration(ctx context.Context, o *state.Organization, acct *account) (PasskeyPrompt, *Refusal) {
 	if s.relyingParty == nil {
 		return PasskeyPrompt{}, nil
 	}
@@ -240,7 +240,7 @@ func (s *Service) beginRegistration(o *state.Organization, acct *account) (Passk
 	if err != nil {
 		return PasskeyPrompt{}, newRefusal(ReasonInternal, err)
 	}
-	c := s.newChallenge()
+	c := s.newChallenge(ctx)
 	c.WebAuthnChallenge = session.Challenge
 	c.UserHandle = user.handle
 	c.Organization = acct.organization.ID

@@ -68,6 +68,7 @@ func (s *Service) openSession(
 		User:            user,
 		Challenge:       c.hash(),
 		ChallengeExpiry: c.retentionDeadline(),
+		Era:             c.Era,
 		Recovery:        proof.recovery,
 		Passkey:         proof.passkey,
 		SignCount:       proof.signCount,

@@ -15,6 +15,7 @@ import (
 type approval struct {
 	ID      string         `json:"id"` // reused as the ID of the resulting refresh token, to link the token to this approval
 	Expires directory.Time `json:"exp"`
+	Era     directory.Era  `json:"era,omitempty"`
 }
 
 // authorizationCode is the content of an authorization code (RFC 6749 §4.1.2). The code is bound to its client when it
@@ -55,7 +56,7 @@ func (s *Service) IssueApprovalCode(ctx context.Context, call api.Call, _ api.No
 		return api.ScimClientApproval{}, directory.Errorf(directory.KindConflict, "", "%s", oauthErr.Detail)
 	}
 	expires := s.Now().Add(ApprovalTTL)
-	text, err := s.approvals.SealJSON(approval{ID: s.NewID(), Expires: directory.Time(expires.UnixMicro())}, clientAAD(client))
+	text, err := s.approvals.SealJSON(approval{ID: s.NewID(), Expires: directory.Time(expires.UnixMicro()), Era: view.Era()}, clientAAD(client))
 	return api.ScimClientApproval{Code: api.Secret(text), Expires: expires.UTC()}, err
 }
 

@@ -355,6 +355,18 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 	}
 }
 
+func TestAuthorizationCode_needsApprovalFromAfterRepairOfTime(t *testing.T) {
+	h := newHarness(t)
+	approval := h.createApprovalCode()
+	h.JumpAndRepair()
+	if _, err := h.exchangeCode(h.obtainCode(approval)); err == nil {
+		t.Error("an approval from before the repair was exchanged for tokens")
+	}
+	if _, err := h.exchangeCode(h.obtainCode(h.createApprovalCode())); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestAuthorizationCode_concurrentUseSucceedsOnce(t *testing.T) {
 	h := newHarness(t)
 	code := h.obtainCode(h.createApprovalCode())

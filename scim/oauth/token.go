@@ -132,7 +132,7 @@ func (r tokenRequest) exchangeCode(ctx context.Context) (Tokens, error) {
 	refreshRow.ID = directory.TokenID(c.Approval.ID)
 	err := r.propose(ctx, r.client, &command.CreateToken{
 		Tokens:  []command.NewToken{accessRow, refreshRow},
-		Consume: c.Approval.replayHash(), ConsumeExpiry: c.Approval.replayExpiry(),
+		Consume: c.Approval.replayHash(), ConsumeExpiry: c.Approval.replayExpiry(), Era: c.Approval.Era,
 	})
 	switch directory.KindOf(err) {
 	case 0:
