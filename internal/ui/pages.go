@@ -40,11 +40,13 @@ var layouts = map[string][]string{
 type Pages struct {
 	languages []*Language
 	matcher   language.Matcher
-	// byFile maps each language to a function that returns the language's templates, keyed by file name. The templates
-	// are parsed on first use.
-	byFile map[*Language]func() map[string]*template.Template
+	// byFile maps each language to a function that returns the language's templates, keyed by file name.
+	byFile map[*Language]func() map[string]lazyTemplate
 	assets assets
 }
+
+// lazyTemplate parses a page on first use. Each page has its own copy of the layout, so all pages of a language take about 50 MiB.
+type lazyTemplate func() *template.Template
 
 // New builds a Pages value from the embedded files. It panics if the files are invalid, because that is a bug in the
 // binary.
@@ -52,13 +54,13 @@ var New = sync.OnceValue(readPages)
 
 func readPages() *Pages {
 	p := &Pages{
-		languages: readLanguages(), byFile: map[*Language]func() map[string]*template.Template{}, assets: newAssets(StaticRoot),
+		languages: readLanguages(), byFile: map[*Language]func() map[string]lazyTemplate{}, assets: newAssets(StaticRoot),
 	}
 	p.readAssets()
 	var tags []language.Tag
 	for _, l := range p.languages {
 		tags = append(tags, l.tag)
-		p.byFile[l] = sync.OnceValue(func() map[string]*template.Template { return p.readTemplates(l) })
+		p.byFile[l] = sync.OnceValue(func() map[string]lazyTemplate { return p.readTemplates(l) })
 	}
 	p.matcher = language.NewMatcher(tags)
 	return p
@@ -66,7 +68,7 @@ func readPages() *Pages {
 
 // readTemplates parses the templates for one language. All languages use the same files and differ only in their
 // translation and formatting functions.
-func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
+func (p *Pages) readTemplates(l *Language) map[string]lazyTemplate {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
 		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime,
@@ -78,14 +80,16 @@ func (p *Pages) readTemplates(l *Language) map[string]*template.Template {
 	for name, function := range templateFuncs {
 		functions[name] = function
 	}
-	byFile := make(map[string]*template.Template)
+	byFile := make(map[string]lazyTemplate)
 	for folder, shared := range layouts {
 		layout := template.New(path.Base(shared[0])).Funcs(functions)
 		for _, file := range shared {
 			parseTemplate(layout, "templates/"+file, l)
 		}
 		for _, file := range must(fs.Glob(templates, path.Join("templates", folder, "*.html"))) {
-			byFile[strings.TrimPrefix(file, "templates/")] = parseTemplate(template.Must(layout.Clone()), file, l)
+			byFile[strings.TrimPrefix(file, "templates/")] = sync.OnceValue(func() *template.Template {
+				return parseTemplate(template.Must(layout.Clone()), file, l)
+			})
 		}
 	}
 	return byFile
@@ -129,7 +133,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 	}
 	body := bytes.NewBuffer(make([]byte, 0, typicalPageSize))
 	if console, ok := page.(Console); ok {
-		if err := tmpl.ExecuteTemplate(body, "content", page); err != nil {
+		if err := tmpl().ExecuteTemplate(body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
 		// The template has already escaped the body.
@@ -137,7 +141,7 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 		page = console
 		body.Reset()
 	}
-	if err := tmpl.ExecuteTemplate(body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
+	if err := tmpl().ExecuteTemplate(body, path.Base(layouts[path.Dir(file)][0]), page); err != nil {
 		return fmt.Errorf("render %s: %w", file, err)
 	}
 	_, err := body.WriteTo(w)
@@ -151,7 +155,7 @@ func (p *Pages) RenderForms(l *Language, page Console) (all []*Form, err error) 
 	if tmpl == nil {
 		return nil, fmt.Errorf("page template %q not found", page.File)
 	}
-	if err := tmpl.ExecuteTemplate(&body, "content", page); err != nil {
+	if err := tmpl().ExecuteTemplate(&body, "content", page); err != nil {
 		return nil, fmt.Errorf("read %s: %w", page.File, err)
 	}
 	rewriteForms(body.Bytes(), func(f *Form, before []byte, _ []int) []byte {

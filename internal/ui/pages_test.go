@@ -211,3 +211,13 @@ func TestForm_DisplayValue(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestTemplates_parseInEveryLanguage(t *testing.T) {
+	for l, templates := range New().byFile {
+		for file, parse := range templates() {
+			if parse().Lookup(path.Base(file)) == nil {
+				t.Errorf("%s was not parsed in %s", file, l.tag)
+			}
+		}
+	}
+}
