@@ -72,8 +72,9 @@ type Node struct {
 	proposals   gate
 	installing  installCounter
 	backlog     backlog
-	clockOffset atomic.Int64 // how far the ledger's time is ahead of this node's clock, in microseconds
-	clockWarned atomic.Int64 // when the last clock warning was logged, in Unix nanoseconds
+	clockOffset atomic.Int64  // how far the ledger's time is ahead of this node's clock, in microseconds
+	offsetEra   atomic.Uint64 // the era in which clockOffset was measured
+	clockWarned atomic.Int64  // when the last clock warning was logged, in Unix nanoseconds
 	draining    atomic.Bool
 	leaving     atomic.Bool
 	signedOff   atomic.Bool // true once stopServingViews has been called
@@ -286,6 +287,7 @@ func (n *Node) initComponents(joining bool) {
 		ledgerTime: n.batcher.ledgerTime,
 		checkpoint: n.checkpoint,
 		onTime: func(at directory.Time) {
+			n.offsetEra.Store(uint64(n.fsm.View().Era()))
 			n.clockOffset.Store(int64(at) - n.config.Now().UnixMicro())
 			n.warnOnClockSkew()
 		},
@@ -370,7 +372,7 @@ func (n *Node) warnOnClockSkew() {
 	if now-last < int64(clockWarningInterval) || !n.clockWarned.CompareAndSwap(last, now) {
 		return
 	}
-	n.logger.Warn("this node's clock differs from the leader's; sign-ins will fail if a clock is off by five minutes or more",
+	n.logger.Warn("this node's clock differs from the leader's; synchronize the clocks, and run 'domicile doctor'",
 		"offset", offset.Round(time.Millisecond))
 }
 

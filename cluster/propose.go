@@ -119,7 +119,7 @@ func (n *Node) ledgerTime() directory.Time {
 	if n.leadership.current.Load().self {
 		return n.batcher.ledgerTime()
 	}
-	return directory.Time(n.config.Now().UnixMicro() + n.clockOffset.Load())
+	return directory.Time(n.config.Now().Add(n.ledgerClockOffset()).UnixMicro())
 }
 
 // proposeWithRetry proposes the request until it gets a result or ctx is done.

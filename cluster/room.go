@@ -57,7 +57,12 @@ func (b *roomBook) record(id raft.ServerID, report memoryReport, servers []raft.
 
 func (n *Node) surveyOwnMemory(servers []raft.Server) {
 	isFull := n.config.IsMemoryFull != nil && n.config.IsMemoryFull()
-	n.room.isOwnFull.Store(isFull)
+	switch wasFull := n.room.isOwnFull.Swap(isFull); {
+	case isFull && !wasFull:
+		n.logger.Warn("this node's memory is full; the region refuses new data unless a majority of the voters has room")
+	case wasFull && !isFull:
+		n.logger.Info("this node has memory to spare again")
+	}
 	n.room.record(n.self.ID, memoryReport{isFull, time.Now()}, servers)
 }
 

@@ -99,6 +99,9 @@ func (n *Node) IsQuiet() bool { return n.fsm.View().QuietSince() != 0 }
 
 // ledgerClockOffset returns how far the ledger's time is ahead of this node's clock, as of the leader's last response.
 func (n *Node) ledgerClockOffset() time.Duration {
+	if directory.Era(n.offsetEra.Load()) != n.fsm.View().Era() {
+		return 0
+	}
 	return time.Duration(n.clockOffset.Load()) * time.Microsecond
 }
 

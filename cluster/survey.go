@@ -25,8 +25,10 @@ func (n *Node) surveyLoop(ctx context.Context) {
 		leader, servers := n.leadership.current.Load(), n.members.servers()
 		n.clocks.publish(servers)
 		n.surveyOwnMemory(servers)
+		// A node that never finished joining stays silent once its region is gone, because its calls would block a restore.
+		mayCall := !n.members.isRemoved() && (leader.isKnown() || n.clocks.voters.Load().includeSelf)
 		for _, server := range servers {
-			if server.ID != n.self.ID && !n.members.isRemoved() {
+			if server.ID != n.self.ID && mayCall {
 				calls.Go(func() { n.survey(ctx, server) })
 			}
 		}

@@ -27,7 +27,9 @@ func rowsToEvents(
 			}
 			o, _ := view.Organization(row.Organization)
 			for i := first; i < uint32(row.EventCount()); i++ { // the count is small enough for EventPosition.Ordinal
-				if !yield(toPositionedEvent(o, row, int(i), attributes)) {
+				event := toPositionedEvent(o, row, int(i), attributes)
+				event.Time = view.EventTime(row).UTC()
+				if !yield(event) {
 					return
 				}
 			}
@@ -48,7 +50,7 @@ func toPositionedEvent(o *state.Organization, row *directory.EventRow, i int, at
 
 // toAPIEvent returns an event that contains only the fields shared by all events in the row.
 func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
-	event := api.Event{Type: row.Kind.String(), Time: row.At.UTC(), Organization: string(row.Organization)}
+	event := api.Event{Type: row.Kind.String(), Organization: string(row.Organization)}
 	if row.Actor != "" {
 		event.Cause = &api.EventCause{Actor: row.Actor, Request: row.Request}
 	}

@@ -185,3 +185,36 @@ func TestReadAfter_returnsAsSoonAsEventOccurs(t *testing.T) {
 		time.Sleep(2 * time.Second) // The service stops watching the ledger.
 	})
 }
+
+func TestList_keepsEachUsersEventsInOrderOfTimeAfterRepair(t *testing.T) {
+	l := admintest.NewLedger(t)
+	l.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: acme, Name: "Acme"}})
+	createUser(l, "alan")
+	for _, ahead := range []time.Duration{400 * 24 * time.Hour, time.Hour} {
+		correct := directory.Time(l.Now().UnixMicro())
+		l.MustApply("", &command.NoteTimeJump{To: correct + directory.Time(ahead.Microseconds())})
+		l.Advance(ahead)
+		createUser(l, "user "+ahead.String())
+		l.MustApply("", &command.RepairTime{To: correct})
+		l.Advance(time.Second - ahead)
+	}
+	for _, id := range []directory.ResourceID{"user 9600h0m0s", "user 1h0m0s", "alan"} {
+		l.MustApply(acme, &command.DeleteUser{ID: id})
+	}
+	page, err := events.New(l).List(t.Context(), api.Call{Organization: acme}, api.EventQuery{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	newest := make(map[string]time.Time)
+	for _, e := range page.Events {
+		if strings.HasPrefix(e.Type, "user.") {
+			if !e.Time.After(newest[e.User.ID]) {
+				t.Errorf("%s of %s has the time %s, after an event at %s", e.Type, e.User.ID, e.Time, newest[e.User.ID])
+			}
+			newest[e.User.ID] = e.Time
+		}
+	}
+	if len(newest) != 3 || newest["alan"].After(l.Now()) {
+		t.Errorf("the latest times are %v; want three users, and the correct time for alan", newest)
+	}
+}

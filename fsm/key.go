@@ -42,7 +42,9 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	for other := range tx.state.KeysOf(key.Organization) {
 		switch {
 		case other.Expired(tx.now):
-			expired = append(expired, other)
+			if tx.state.DeletionsDelayedUntil(tx.now) == 0 {
+				expired = append(expired, other)
+			}
 		case other.Kind == key.Kind:
 			count++
 		}

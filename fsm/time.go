@@ -12,6 +12,7 @@ func repairTime(tx *txn, r *command.RepairTime) (command.Result, *directory.Erro
 	tx.audit("time.repaired", formatAuditTime(tx.now), "")
 	tx.state.RepairTime(r.To)
 	tx.now = r.To
+	requireSnapshots(tx) // A receiver ignores events that seem older than its last snapshot.
 	return tx.resultForChange(0), nil
 }
 

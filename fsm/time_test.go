@@ -266,3 +266,18 @@ func TestTimeJump_delaysDeletionsForADay(t *testing.T) {
 		})
 	}
 }
+
+func TestRepairTime_keepsKeysAndTokensThatOnlyTheJumpHadExpired(t *testing.T) {
+	l := newLedgerWithTimeRepair(t)
+	token := bearerTokenCommand("token", 1)
+	token.Tokens[0].Expires = l.now + oneDay
+	l.mustApply("acme", token)
+	l.mustApply("", l.newKeyCommand("old", 2, directory.KeyAPI))
+	l.jumpAhead(oneYear)
+	l.mustApply("", l.newKeyCommand("new", 3, directory.KeyAPI))
+	l.repairTime(testEpoch + oneMinute)
+	_, hasToken := l.fsm.View().TokenByHash(testHash(1))
+	if _, hasKey := l.fsm.View().KeyByHash(testHash(2)); !hasKey || !hasToken {
+		t.Errorf("the key exists: %t, and the token: %t", hasKey, hasToken)
+	}
+}

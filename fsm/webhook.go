@@ -110,7 +110,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil
 }
 
-// requireSnapshots makes every webhook of a restored region tell its receiver to read a snapshot. The receiver may have had events
+// requireSnapshots makes every webhook tell its receiver to read a snapshot. In a restored region, the receiver may have had events
 // that the region has lost. Webhooks from after the restore are included, because the clock that dated the restore may be behind.
 func requireSnapshots(tx *txn) {
 	for _, old := range slices.Collect(tx.state.Webhooks()) {

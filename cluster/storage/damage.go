@@ -86,6 +86,8 @@ func checkIntact(config Config, log raft.LogStore, stable raft.StableStore, newe
 		covered = newest.Index
 	}
 	switch committed := config.Committed; {
+	case last == 0 && covered < committed.Index:
+		return &DamageError{path, fmt.Errorf("it is missing or empty, but this node has stored entry %d", committed.Index)}
 	case max(last, covered) < committed.Index:
 		return &DamageError{path, fmt.Errorf("it ends at entry %d, but this node has stored entry %d", max(last, covered), committed.Index)}
 	case term < committed.Term:

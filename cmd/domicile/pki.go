@@ -101,6 +101,9 @@ func initRegion(dir, region string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("create directory %s: %w", dir, err)
 	}
+	if err := bundle.HideFromGit(dir); err != nil {
+		return err
+	}
 	for _, file := range []struct {
 		name    string
 		content []byte

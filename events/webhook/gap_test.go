@@ -313,3 +313,15 @@ func TestWebhook_keepsSnapshotEventAndItsIDUntilItIsAccepted(t *testing.T) {
 		r.waitForEvents(t, "snapshot.needed", "user.created ada")
 	})
 }
+
+func TestWebhook_needsSnapshotAfterRepairOfTime(t *testing.T) {
+	runWithFakeClock(t, func(t *testing.T) {
+		w := newWorld(t)
+		r := w.newReceiver()
+		w.createWebhook(t, r, "user.created")
+		w.ledger.JumpAndRepair()
+		w.createUser("ada")
+		defer w.startStoppableSenders(t)()
+		r.waitForEvents(t, "snapshot.needed", "user.created ada")
+	})
+}

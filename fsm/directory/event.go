@@ -1,5 +1,7 @@
 package directory
 
+import "strings"
+
 // EventKind is the type of an event in the change feed. The values are stored and must not be renumbered.
 type EventKind uint8
 
@@ -93,6 +95,9 @@ func (k EventKind) String() string {
 func (k EventKind) OutlivesOrganization() bool {
 	return k == EventPlaceholder || k == OrganizationDeleted || k == OrganizationMoved
 }
+
+// IsAboutUserRecord reports whether the event's type begins with "user.".
+func (k EventKind) IsAboutUserRecord() bool { return strings.HasPrefix(k.String(), "user.") }
 
 // EventPosition is the position of an event in both the region's feed and the organization's feed. Seq and Ordinal
 // values can be reused after the region is restored from a backup. The At field distinguishes events that share these

@@ -142,7 +142,7 @@ var (
 		newRegionPositionPart(frameEventsSwept, func(t *tables) *directory.EventPosition { return &t.eventsSwept }),
 		newRegionPositionPart(frameRegionSessionsDropped, func(t *tables) *directory.EventPosition { return &t.sessionsDroppedUpTo }),
 		knownNodes, Providers, signingKeys, Applications, Roles, Keys, Webhooks, erasedUsers, tombstones, Moves, Freezes, APIs,
-		timeCorrectionsPart,
+		timeCorrectionsPart, futureUsers,
 	}
 
 	organizationParts = []snapshotPart{

@@ -96,6 +96,7 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepByErasing(s, DeletedUsers, s.EraseDeletedUser)
 	sweepExpired(s, erasedUsers, nil)
 	sweepExpired(s, tombstones, nil)
+	sweepExpired(s, futureUsers, nil)
 	sweepExpired(s, Freezes, nil)
 	sweepExpired(s, ArchiveParts, nil)
 	sweepExpired(s, Moves, func(_ *Organization, move *directory.Move) { s.deleteFromRegionTables(move.Organization) })

@@ -29,7 +29,7 @@ type table[P any] struct {
 	expiry   func(P) directory.Time // returns when a record expires, or 0 if it never does
 	tieBreak func(a, b P) bool      // orders records with equal expiry; if nil, they are sorted by organization and primary key
 	byExpiry *index[P]              // built from expiry and tieBreak; sorted by expiry, earliest first
-	// isRetention marks an expiry that ends a retention period rather than access. It waits after a jump of the ledger's time.
+	// isRetention delays the deletion after a jump of the ledger's time. If a record grants access, its readers must check the expiry.
 	isRetention bool
 
 	// organization returns the organization of a record, and may be nil. A region table that sets it must be ordered by

@@ -59,8 +59,7 @@ func (t *tables) MayDeleteBackups(now directory.Time) bool {
 	return !t.IsTimeJump(now) && t.DeletionsDelayedUntil(now) == 0
 }
 
-// retentionTime returns the time that decides which users and log rows are old enough to be deleted. Whatever grants access expires
-// by the ledger's time instead.
+// retentionTime returns the time that decides which records are old enough to be deleted. Access ends by the ledger's time instead.
 func (t *tables) retentionTime(now directory.Time) directory.Time {
 	if jump := t.corrections.jump; max(now, t.at) < jump.Until {
 		return min(now, jump.From)

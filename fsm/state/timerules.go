@@ -18,11 +18,11 @@ var timeRules = map[byte]timeRule{
 		}
 		return r.clamp(&t.Created, &t.LastUsed)
 	}),
+	frameAttempt:           editRecords(Attempts, func(r *timeRepairer, a *directory.AttemptCounter) bool { return r.keepRemainingLifetime(&a.Expires) }),
 	frameCredentials:       editRecords(credentials, endEnrollmentLinks),
 	frameGroupConfirmation: inOrganization(limitGroupConfirmations),
 
 	// Nothing expires later than if it were written now.
-	frameAttempt: editRecords(Attempts, func(r *timeRepairer, a *directory.AttemptCounter) bool { return r.keepRemainingLifetime(&a.Expires) }),
 	frameStaged: editRecords(StagedChanges, func(r *timeRepairer, c *directory.StagedChange) bool {
 		return limit(&c.Expires, r.To+directory.StagedTTL)
 	}),
@@ -49,8 +49,9 @@ var timeRules = map[byte]timeRule{
 	frameProvider: editRecords(Providers, func(r *timeRepairer, p *directory.Provider) bool {
 		return r.clamp(&p.Metadata.Fetched, &p.Keys.Fetched)
 	}),
-	frameMessage: editRecords(messages, func(r *timeRepairer, m *directory.Message) bool { return r.clamp(&m.At) }),
-	frameWebhook: editRecords(Webhooks, func(r *timeRepairer, w *directory.Webhook) bool { return r.clamp(&w.Failing, &w.Resume) }),
+	frameInvitation: editRecords(Invitations, func(r *timeRepairer, i *directory.Invitation) bool { return r.clamp(&i.Sent) }),
+	frameMessage:    editRecords(messages, func(r *timeRepairer, m *directory.Message) bool { return r.clamp(&m.At) }),
+	frameWebhook:    editRecords(Webhooks, func(r *timeRepairer, w *directory.Webhook) bool { return r.clamp(&w.Failing, &w.Resume) }),
 	frameConnectionRequest: editRecords(ConnectionRequests, func(r *timeRepairer, c *directory.ConnectionRequest) bool {
 		return r.clamp(&c.Created, &c.Modified, &c.Tested)
 	}),
@@ -78,14 +79,14 @@ var timeRules = map[byte]timeRule{
 	frameAuditRow: nil, frameRegionAudit: nil, frameRegionAuditSegment: nil, frameSignIn: nil, frameLogSegment: nil, frameSyncPayload: nil,
 	frameEvent: nil, frameCurrentUserEvent: nil, frameEventsSwept: nil, frameIndexSegment: nil, frameSessionSegment: nil,
 	frameSessionsDropped: nil, frameRegionSessionsDropped: nil, frameDailyActivity: nil,
+	frameFutureUser: recordFutureUsers,
 
 	// These keep something from coming back, which an earlier time would weaken.
 	frameTransaction: nil, frameErased: nil, frameTombstone: nil, frameMove: nil, frameRetiredLink: nil, frameFormerName: nil,
 	frameConnectionFact: nil, frameFormerGroup: nil, frameBlock: nil, frameAbsence: nil, frameRefusedAccount: nil,
 
-	// An administrator chose these expiries.
-	frameGrant:      nil,
-	frameInvitation: editRecords(Invitations, func(r *timeRepairer, i *directory.Invitation) bool { return r.clamp(&i.Sent) }),
+	// An administrator chose this expiry.
+	frameGrant: nil,
 
 	// These have no times, or none that decides access or a deletion.
 	frameSettings: nil, frameQuiet: nil, frameFounded: nil, frameChecksum: nil, frameTimeCorrections: nil, frameKnownNode: nil,

@@ -66,7 +66,7 @@ func readPages() *Pages {
 	return p
 }
 
-// readTemplates parses the templates for one language. All languages use the same files and differ only in their
+// readTemplates parses one language's layouts, and returns its pages. All languages use the same files and differ only in their
 // translation and formatting functions.
 func (p *Pages) readTemplates(l *Language) map[string]lazyTemplate {
 	functions := template.FuncMap{

@@ -227,7 +227,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	case application.RequireConfirmation && !r.confirmed:
 		return s.promptForConfirmation(r, application, principal)
 	}
-	return s.issueCode(ctx, r, principal)
+	return s.issueCode(r, principal, view.Era())
 }
 
 // requireReauthentication starts a new sign-in because the current session does not satisfy the request. If the user
@@ -278,7 +278,7 @@ func (s *Service) sealRequest(r *request) (string, error) {
 const maxPendingSize = maxSealed - 300
 
 // issueCode creates an authorization code and returns the response that delivers it.
-func (s *Service) issueCode(ctx context.Context, r *request, principal Principal) (AuthorizeResult, error) {
+func (s *Service) issueCode(r *request, principal Principal, era directory.Era) (AuthorizeResult, error) {
 	sum := sha256.Sum256([]byte(r.Redirect))
 	text, err := sealJSON(s.codes, authCode{
 		ID:        s.NewID(),
@@ -288,7 +288,7 @@ func (s *Service) issueCode(ctx context.Context, r *request, principal Principal
 		Nonce:     r.Nonce,
 		grant:     grant{Scopes: r.Scopes, grantedAPIs: r.grantedAPIs},
 		Expires:   s.timeFromNow(CodeLifetime),
-		Era:       state.LookupEra(ctx, s.Viewer),
+		Era:       era,
 	}, string(r.Application))
 	if err != nil {
 		return AuthorizeResult{}, err

@@ -245,3 +245,16 @@ func TestUndoEmailChange(t *testing.T) {
 	_, err = h.PreviewEmailChangeUndo(t.Context(), token)
 	h.assertRefusal(err, ReasonUndoLink)
 }
+
+func TestEmailChange_worksAfterRepairOfTime(t *testing.T) {
+	h := newHarness(t)
+	h.JumpAndRepair()
+	root, _ := h.signInAsRoot()
+	cookie, err := h.RequestEmailChange(t.Context(), root, sharedAddress)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := h.ConfirmEmailChange(t.Context(), root, newBrowser(cookie), h.takeCode(sharedAddress)); err != nil {
+		t.Error(err)
+	}
+}

@@ -77,7 +77,7 @@ func (s *Service) CompleteAuthorization(ctx context.Context, values url.Values) 
 	}
 	var a approval
 	err = decryptForClient(s.approvals, q.client, values.Get(FieldApproval), &a)
-	if err != nil || s.now() >= a.Expires || view.IsTransactionUsed(a.replayHash()) {
+	if err != nil || s.now() >= a.Expires || a.Era != view.Era() || view.IsTransactionUsed(a.replayHash()) {
 		return "", ErrApproval
 	}
 	sum := sha256.Sum256([]byte(q.Redirect.String()))

@@ -357,10 +357,14 @@ func TestAuthorizationCode_replayRevokesTokens(t *testing.T) {
 
 func TestAuthorizationCode_needsApprovalFromAfterRepairOfTime(t *testing.T) {
 	h := newHarness(t)
-	approval := h.createApprovalCode()
+	code, values := h.obtainCode(h.createApprovalCode()), authorizeParams()
+	values.Set(oauth.FieldApproval, h.createApprovalCode())
 	h.JumpAndRepair()
-	if _, err := h.exchangeCode(h.obtainCode(approval)); err == nil {
-		t.Error("an approval from before the repair was exchanged for tokens")
+	if _, err := h.exchangeCode(code); err == nil {
+		t.Error("a code from before the repair was exchanged for tokens")
+	}
+	if _, err := h.CompleteAuthorization(t.Context(), values); err != oauth.ErrApproval {
+		t.Errorf("an approval from before the repair ended with %v", err)
 	}
 	if _, err := h.exchangeCode(h.obtainCode(h.createApprovalCode())); err != nil {
 		t.Error(err)

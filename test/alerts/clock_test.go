@@ -46,8 +46,8 @@ func shiftClocks(t *testing.T) []timeline {
 	check(t, r.CallAdmin(t.Context(), r.Nodes[0], http.MethodPost, "/time/repair", nil, nil))
 	repaired := scrapeAgreeing(sumIs(delayed, 0), isBetween(r.Nodes[0], timeAhead, 0, 5))
 	return []timeline{
-		{healthy.lasting(1), jumped.lasting(3, "DomicileTimeJumped"), repaired.lasting(1)},
+		{healthy.lasting(longEnough), jumped.lasting(3, "DomicileTimeJumped"), repaired.lasting(1)},
 		{healthy.lasting(longEnough), oneWrong.lasting(3, "DomicileClockWrong us-3"), corrected.lasting(1)},
-		{healthy.lasting(1), ahead.lasting(3, "DomicileTimeAhead")},
+		{healthy.lasting(longEnough), ahead.lasting(3, "DomicileTimeAhead")},
 	}
 }

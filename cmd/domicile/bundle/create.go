@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -18,6 +19,14 @@ func Init(path string, s Settings, nodes []Node) (*Dir, error) {
 	return create(path, func(d *Dir) error { return d.initialize(s, nodes) })
 }
 
+// HideFromGit writes a .gitignore into an empty directory. One that is in use may be a repository, whose other files must stay visible.
+func HideFromGit(dir string) error {
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
+		return err
+	}
+	return writeFile(filepath.Join(dir, ".gitignore"), []byte("# This directory holds a region's keys.\n*\n"))
+}
+
 func create(path string, fill func(*Dir) error) (*Dir, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, err
@@ -26,11 +35,7 @@ func create(path string, fill func(*Dir) error) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A directory that was in use before may be a repository, whose other files must stay visible to Git.
-	if entries, _ := os.ReadDir(path); len(entries) == 0 {
-		err = writeFile(d.file(".gitignore"), []byte("# This directory holds a region's keys.\n*\n"))
-	}
-	if err == nil {
+	if err = HideFromGit(path); err == nil {
 		err = fill(d)
 	}
 	if err != nil {

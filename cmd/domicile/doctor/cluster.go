@@ -213,6 +213,9 @@ func checkClocks(e *examination) string {
 }
 
 func formatOffset(ahead time.Duration) string {
+	if ahead.Abs() > 2*time.Minute { // A measured offset is slightly short, and formatDuration rounds down.
+		ahead = ahead.Round(time.Minute)
+	}
 	if ahead < 0 {
 		return formatDuration(-ahead) + " behind"
 	}

@@ -425,3 +425,10 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 		},
 	})
 }
+
+func TestExamine_reportsBackupsFromTheFuture(t *testing.T) {
+	runRuleCases(t, []ruleCase{
+		{"a minute ahead", 3, func(r *Report) { r.shareBackups(now.Add(time.Minute)) }, ""},
+		{"a day ahead", 3, func(r *Report) { r.shareBackups(now.Add(day)) }, "warning backups [] the newest backup is dated 2030-02-01"},
+	})
+}

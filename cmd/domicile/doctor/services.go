@@ -62,6 +62,7 @@ func checkBackups(e *examination) string {
 				"Repair the mount or the bucket's settings, and confirm on the node with 'domicile backup probe --config FILE'.")
 		}
 	}
+	checkFutureBackups(e, nodes)
 	if !e.has(e.LastBackup.Failure) {
 		return ""
 	}
@@ -83,6 +84,19 @@ func checkBackups(e *examination) string {
 			" ago, which the region cannot verify", "Check it with 'domicile backup verify', or set backup.to on every node.")
 	}
 	return ""
+}
+
+// checkFutureBackups reports backups that would come before the newest one in a restore.
+func checkFutureBackups(e *examination, nodes []api.NodeDiagnostics) {
+	const tolerance = 5 * time.Minute
+	now := e.Diagnostics.Value.At
+	for _, n := range nodes {
+		if len(n.Backups) > 0 && n.Backups[0].Sub(now) > tolerance && n.Backups[0].Sub(e.Answered) > tolerance {
+			e.add(Warning, wholeRegion, "the newest backup is dated "+n.Backups[0].Format(time.RFC3339)+", so 'restore --from latest' is not safe",
+				"Run 'domicile backup now', and delete the backups from the future (docs/operate/wrong-time.md).")
+			return
+		}
+	}
 }
 
 func checkBackupWarning(e *examination, w api.BackupWarning) {

@@ -1,0 +1,55 @@
+package state
+
+import (
+	"domicile/fsm/directory"
+	"domicile/fsm/wire"
+)
+
+// futureUser records that a user has an event with a time after a repair's. Applications ignore a user's event that seems older than
+// the previous one, so the user's later events must not show an earlier time.
+type futureUser struct {
+	ID  directory.ResourceID
+	At  directory.Time // of the user's latest event before the repair
+	Seq uint64         // of the repair
+}
+
+var futureUsers = declareTable(table[*futureUser]{
+	frame: frameFutureUser,
+	fields: func(f wire.Fields, u *futureUser) {
+		wire.Text(f, &u.ID)
+		wire.Int(f, &u.At)
+		wire.Uint(f, &u.Seq)
+	},
+	order:          func(a, b *futureUser) bool { return a.ID < b.ID },
+	expiry:         func(u *futureUser) directory.Time { return u.At + directory.DeletionDelay },
+	isRetention:    true,
+	nothingToErase: "The table contains only IDs and times.",
+	lifeCycle:      regionData,
+})
+
+func recordFutureUsers(r *timeRepairer, _ writableStore) {
+	for e := range r.state.events.rows.All() {
+		if e.at <= r.To || !e.common.Kind.IsAboutUserRecord() {
+			continue
+		}
+		next := &futureUser{e.row().ID, e.at, r.Seq}
+		if old, ok := futureUsers.get(r.state, next); ok {
+			if old.At >= next.At {
+				continue
+			}
+			futureUsers.Delete(r.state, old)
+		}
+		futureUsers.Put(r.state, next)
+	}
+}
+
+// EventTime returns the time that an event shows to applications. It never decreases among the events about one user's record.
+func (t *tables) EventTime(row *directory.EventRow) directory.Time {
+	if t.Era() == 0 || !row.Kind.IsAboutUserRecord() {
+		return row.At
+	}
+	if u, ok := futureUsers.get(t, &futureUser{ID: row.ID}); ok && row.Seq >= u.Seq {
+		return max(row.At, u.At+directory.Time(row.Seq-u.Seq)+1)
+	}
+	return row.At
+}
