@@ -50,7 +50,7 @@ func toPositionedEvent(o *state.Organization, row *directory.EventRow, i int, at
 
 // toAPIEvent returns an event that contains only the fields shared by all events in the row.
 func toAPIEvent(o *state.Organization, row *directory.EventRow, attributes []string) api.Event {
-	event := api.Event{Type: row.Kind.String(), Organization: string(row.Organization)}
+	event := api.Event{Type: row.Kind.String(), Time: row.At.UTC(), Organization: string(row.Organization)}
 	if row.Actor != "" {
 		event.Cause = &api.EventCause{Actor: row.Actor, Request: row.Request}
 	}

@@ -47,6 +47,9 @@ func TestListNewest_pagesThroughFeedInReverse(t *testing.T) {
 			if len(want) < 3 || !slices.Equal(eventIDs(got), eventIDs(want)) {
 				t.Errorf("feed %q, type %q:\n%v, want\n%v", organization, prefix, eventIDs(got), eventIDs(want))
 			}
+			if !slices.EqualFunc(got, want, func(a, b api.Event) bool { return a.Time.Equal(b.Time) }) {
+				t.Errorf("feed %q, type %q: the times differ", organization, prefix)
+			}
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (s *Scheduler) Describe(descs chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (s *Scheduler) Collect(metrics chan<- prometheus.Metric) {
-	metrics <- prometheus.MustNewConstMetric(verifiedDesc, prometheus.GaugeValue, float64(s.lastVerified.Load()))
+	metrics <- prometheus.MustNewConstMetric(verifiedDesc, prometheus.GaugeValue, float64(s.lastVerifiedSeconds()))
 	blocked := s.BlockReason()
 	for _, reason := range []BlockReason{ReasonUnchecked, ReasonEarlierBackups} {
 		value := 0.0

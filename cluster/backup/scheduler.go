@@ -56,10 +56,18 @@ func (s *Scheduler) BlockReason() BlockReason {
 
 // LastVerified returns the time of the newest backup that this node has verified, or nil if there is none.
 func (s *Scheduler) LastVerified() *time.Time {
-	if seconds := s.lastVerified.Load(); seconds != 0 {
+	if seconds := s.lastVerifiedSeconds(); seconds != 0 {
 		return new(time.Unix(seconds, 0).UTC())
 	}
 	return nil
+}
+
+// lastVerifiedSeconds forgets a backup from when this node's clock was ahead. Its time would hide that backups have stopped.
+func (s *Scheduler) lastVerifiedSeconds() int64 {
+	if seconds := s.lastVerified.Load(); time.Unix(seconds, 0).Sub(s.Now()) > maxAhead+time.Minute {
+		s.lastVerified.CompareAndSwap(seconds, 0)
+	}
+	return s.lastVerified.Load()
 }
 
 // Run takes a backup if one is due or if the newest backup has disappeared.

@@ -308,6 +308,18 @@ func TestScheduler_continuesAfterBackupWithFutureTime(t *testing.T) {
 	}
 }
 
+func TestScheduler_forgetsBackupFromWhenItsClockWasAhead(t *testing.T) {
+	f := newFixture(Directory{Path: t.TempDir(), AllowLocalDisk: true})
+	f.run(t)
+	if f.LastVerified() == nil {
+		t.Fatal("no backup was verified")
+	}
+	f.now = f.now.Add(-20 * time.Minute)
+	if at := f.LastVerified(); at != nil {
+		t.Errorf("the last verified backup is from %s, and it is %s", at, f.now)
+	}
+}
+
 func TestScheduler_takesButDeletesNoBackupsWhileDeletionsWait(t *testing.T) {
 	f, backups := newRegionWithBackups(t)
 	mayDelete := false

@@ -13,6 +13,8 @@ type futureUser struct {
 	Seq uint64         // of the repair
 }
 
+const longestEventRetention directory.Time = directory.MaxEventDays * 24 * 3_600_000_000
+
 var futureUsers = declareTable(table[*futureUser]{
 	frame: frameFutureUser,
 	fields: func(f wire.Fields, u *futureUser) {
@@ -21,7 +23,7 @@ var futureUsers = declareTable(table[*futureUser]{
 		wire.Uint(f, &u.Seq)
 	},
 	order:          func(a, b *futureUser) bool { return a.ID < b.ID },
-	expiry:         func(u *futureUser) directory.Time { return u.At + directory.DeletionDelay },
+	expiry:         func(u *futureUser) directory.Time { return u.At + longestEventRetention },
 	isRetention:    true,
 	nothingToErase: "The table contains only IDs and times.",
 	lifeCycle:      regionData,
@@ -29,18 +31,21 @@ var futureUsers = declareTable(table[*futureUser]{
 
 func recordFutureUsers(r *timeRepairer, _ writableStore) {
 	for e := range r.state.events.rows.All() {
-		if e.at <= r.To || !e.common.Kind.IsAboutUserRecord() {
-			continue
+		if e.at > r.To && e.common.Kind.IsAboutUserRecord() {
+			r.recordFutureUser(e.row().ID, e.at)
 		}
-		next := &futureUser{e.row().ID, e.at, r.Seq}
-		if old, ok := futureUsers.get(r.state, next); ok {
-			if old.At >= next.At {
-				continue
-			}
-			futureUsers.Delete(r.state, old)
-		}
-		futureUsers.Put(r.state, next)
 	}
+}
+
+func (r *timeRepairer) recordFutureUser(id directory.ResourceID, at directory.Time) {
+	next := &futureUser{id, at, r.Seq}
+	if old, ok := futureUsers.get(r.state, next); ok {
+		if old.At >= at {
+			return
+		}
+		futureUsers.Delete(r.state, old)
+	}
+	futureUsers.Put(r.state, next)
 }
 
 // EventTime returns the time that an event shows to applications. It never decreases among the events about one user's record.

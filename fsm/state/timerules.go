@@ -137,6 +137,9 @@ func limitGroupConfirmations(r *timeRepairer, o *Organization) {
 }
 
 func repairDeletedUser(r *timeRepairer, d *directory.DeletedUser) bool {
+	if d.Deleted > r.To {
+		r.recordFutureUser(d.User.ID, d.Deleted)
+	}
 	d.User = new(*d.User)
 	changed := limit(&d.Expires, r.To+directory.DeletedRetention)
 	return r.clamp(&d.Deleted, &d.User.Created, &d.User.Modified) || changed
@@ -154,6 +157,7 @@ func repairOrganization(r *timeRepairer, o *Organization) {
 func repairUsers(r *timeRepairer, o *Organization) {
 	for _, old := range slices.Collect(o.AllUsers()) {
 		if max(old.Created, old.Modified) > r.To {
+			r.recordFutureUser(old.ID, old.Modified) // A full feed may have dropped the user's events.
 			next := *old
 			r.clamp(&next.Created, &next.Modified)
 			next.Version = r.Seq

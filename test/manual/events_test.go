@@ -115,7 +115,7 @@ var eventSections = []struct {
 		title: "Snapshots and tests", notStored: true,
 		types: []eventType{
 			{"snapshot.end", "A snapshot is complete. Continue to read the feed after this event's `id`.", ""},
-			{"snapshot.needed", "A webhook may have missed events, or a restored region has lost some. Read a snapshot.", ""},
+			{"snapshot.needed", "A webhook may have missed events, a restored region has lost some, or the region's time was repaired. Read a snapshot.", ""},
 			{"webhook.test", "Someone tested the webhook, as with `domicile webhook test`.", ""},
 		},
 	},
