@@ -85,6 +85,7 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 					ID: "legacy", Organization: "acme", Issuer: "https://idp", ClientID: "legacy", Legacy: directory.Legacy{RedirectURI: "https://old"},
 				})
 				GoogleSyncs.Put(o, &directory.GoogleSync{Organization: "acme"})
+				futureUsers.Put(s, &futureUser{ID: "ada", At: 9999, Seq: 1})
 				o.BindGoogleAccount("1001", slices.Collect(o.AllUsers())[0].ID)
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
