@@ -164,6 +164,22 @@ func TestRepairTime_restartsRetentionOfUsersFromTheFuture(t *testing.T) {
 	}
 }
 
+func TestRepairTime_keepsEventsInOrderWhileFeedMayHaveThem(t *testing.T) {
+	l := newLedgerWithTimeRepair(t)
+	l.now += oneYear
+	future := l.now
+	l.mustApply("acme", createUserCommand(2))
+	l.repairTime(testEpoch + hour)
+	row := &directory.EventRow{ID: userID(2)}
+	row.Kind, row.Seq, row.At = directory.UserDeactivated, l.fsm.View().Seq()+1, l.now
+	for l.now < future+2*directory.DeletionDelay {
+		l.waitIdle(directory.MaxTimeJump)
+	}
+	if shown := l.fsm.View().EventTime(row); shown <= future {
+		t.Errorf("an event after the repair shows the time %d, and one before it %d", shown, future)
+	}
+}
+
 func TestRepairTime_isAuditedAndKeepsTimesOfLogRows(t *testing.T) {
 	l := newLedgerWithTimeRepair(t)
 	l.now += oneYear

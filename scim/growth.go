@@ -13,7 +13,7 @@ const noRoomDetail = "the region is low on memory and accepts no new data; deact
 // IsRefusedGrowth reports whether a write failed only because the region has no memory to spare. Other writes may still succeed.
 func IsRefusedGrowth(err error) bool { return ToError(err).Detail == noRoomDetail }
 
-// roomDecision is the answer that all writes of an actor get, whatever the region's memory is by then.
+// roomDecision says whether an actor's writes may add much data. Once it is set, a change in the region's memory does not affect it.
 type roomDecision uint8
 
 const (

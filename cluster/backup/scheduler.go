@@ -62,12 +62,13 @@ func (s *Scheduler) LastVerified() *time.Time {
 	return nil
 }
 
-// lastVerifiedSeconds forgets a backup from when this node's clock was ahead. Its time would hide that backups have stopped.
+// lastVerifiedSeconds ignores a backup from the future, whose time would hide that backups have stopped.
 func (s *Scheduler) lastVerifiedSeconds() int64 {
-	if seconds := s.lastVerified.Load(); time.Unix(seconds, 0).Sub(s.Now()) > maxAhead+time.Minute {
-		s.lastVerified.CompareAndSwap(seconds, 0)
+	seconds := s.lastVerified.Load()
+	if isFromFuture(time.Unix(seconds, 0), s.Now()) {
+		return 0
 	}
-	return s.lastVerified.Load()
+	return seconds
 }
 
 // Run takes a backup if one is due or if the newest backup has disappeared.
@@ -96,8 +97,8 @@ func (s *Scheduler) run(ctx context.Context) error {
 		return err
 	}
 	files := list.backupsWithoutKeepFile()
-	// A backup from a node whose clock was far ahead must not suspend the schedule until that time.
-	for len(files) > 0 && files[0].At.After(s.Now().Add(s.Interval+maxAhead)) {
+	// A backup from a node whose clock was ahead must not suspend the schedule until that time.
+	for len(files) > 0 && isFromFuture(files[0].At, s.Now()) {
 		files = files[1:]
 	}
 	if !hasBackupAt(files, time.Unix(s.lastVerified.Load(), 0)) {

@@ -318,6 +318,11 @@ func TestScheduler_forgetsBackupFromWhenItsClockWasAhead(t *testing.T) {
 	if at := f.LastVerified(); at != nil {
 		t.Errorf("the last verified backup is from %s, and it is %s", at, f.now)
 	}
+	f.run(t)
+	f.run(t)
+	if at := f.LastVerified(); f.taken != 2 || at == nil {
+		t.Errorf("%d backups were taken, want 2; the last verified one is from %v", f.taken, at)
+	}
 }
 
 func TestScheduler_takesButDeletesNoBackupsWhileDeletionsWait(t *testing.T) {

@@ -95,6 +95,9 @@ func (s *Store) Add(ctx context.Context, now time.Time, take WriteFunc) (Backup,
 // maxAhead limits how far in the future AddImmediately may set a backup's timestamp.
 const maxAhead = time.Minute
 
+// isFromFuture reports whether a backup was taken while a clock was ahead. It allows a minute for the difference between nodes' clocks.
+func isFromFuture(taken, now time.Time) bool { return taken.Sub(now) > maxAhead+time.Minute }
+
 // AddImmediately is like Add, but is meant for request handlers. Backup names contain a timestamp in seconds. If the
 // name for the current second is taken, AddImmediately uses the next unused second instead of waiting.
 func (s *Store) AddImmediately(ctx context.Context, now time.Time, take WriteFunc) (Backup, error) {

@@ -5,11 +5,11 @@ import (
 	"domicile/fsm/wire"
 )
 
-// futureUser records that a user has an event with a time after a repair's. Applications ignore a user's event that seems older than
+// futureUser records that a user has a change with a time after a repair's. Applications ignore a user's event that seems older than
 // the previous one, so the user's later events must not show an earlier time.
 type futureUser struct {
 	ID  directory.ResourceID
-	At  directory.Time // of the user's latest event before the repair
+	At  directory.Time // of the user's latest change before the repair
 	Seq uint64         // of the repair
 }
 
@@ -39,16 +39,13 @@ func recordFutureUsers(r *timeRepairer, _ writableStore) {
 
 func (r *timeRepairer) recordFutureUser(id directory.ResourceID, at directory.Time) {
 	next := &futureUser{id, at, r.Seq}
-	if old, ok := futureUsers.get(r.state, next); ok {
-		if old.At >= at {
-			return
-		}
-		futureUsers.Delete(r.state, old)
+	if old, ok := futureUsers.get(r.state, next); !ok || old.At < at {
+		futureUsers.Put(r.state, next)
 	}
-	futureUsers.Put(r.state, next)
 }
 
-// EventTime returns the time that an event shows to applications. It never decreases among the events about one user's record.
+// EventTime returns the time that an event shows to applications. The events about a user's record after a repair show later times
+// than those before it.
 func (t *tables) EventTime(row *directory.EventRow) directory.Time {
 	if t.Era() == 0 || !row.Kind.IsAboutUserRecord() {
 		return row.At
