@@ -21,6 +21,7 @@ var apiPages = []Page{
 			"delete": withImpact(countLosingAPI, withConfirmation(deleteAPIPrompt,
 				newButtonAction(api.Do.DeleteAPI, Result{Text: "The API was deleted.", Redirect: "/apis"}))),
 		},
+		Name: nameFrom(api.Do.GetAPI, func(_ *Request, a api.API) string { return a.Name }),
 	},
 }
 

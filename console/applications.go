@@ -21,6 +21,7 @@ var applicationPages = []Page{
 			"delete": withImpact(countLosingApplication, withConfirmation(deleteApplicationPrompt,
 				newButtonAction(api.Do.DeleteApplication, Result{Text: "The application was deleted.", Redirect: "/applications"}))),
 		},
+		Name: nameFrom(api.Do.GetApplication, func(_ *Request, a api.Application) string { return a.Name }),
 	},
 }
 

@@ -14,6 +14,7 @@ var brandPages = []Page{
 			"remove": withConfirmation(removeBrandPrompt,
 				newButtonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."})),
 		},
+		Tasks: []string{"Change the logo and colors: branding, sign-in page"},
 	},
 }
 

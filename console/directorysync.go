@@ -27,6 +27,7 @@ var directorySyncPages = []Page{
 			"return": newFormAction(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
 			"pause":  pauseSync, "resume": resumeSync,
 		},
+		Tasks: []string{"Create or revoke a SCIM token: tokens, provisioning, credentials, rotate, expired, OAuth client, base URL"},
 	},
 	GoogleSyncPage,
 	googleGroupsPage,

@@ -13,6 +13,7 @@ var domainPages = []Page{
 		CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
 			"claim": claimDomain, "verify": verifyDomain, "remove": confirmDomainRemoval, "remove-now": removeDomain,
 		},
+		Tasks: []string{"Verify a domain: DNS, TXT record"},
 	},
 }
 

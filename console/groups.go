@@ -8,7 +8,10 @@ import (
 
 var groupPages = []Page{
 	{Path: "/groups", Title: "Groups", Section: sectionTeams, File: "groups", Requires: api.Do.ListGroups, Show: showGroups},
-	{Path: "/groups/:id", Title: "Group", Parent: "/groups", File: "group", Requires: api.Do.GetGroup, Show: showGroup},
+	{
+		Path: "/groups/:id", Title: "Group", Parent: "/groups", File: "group", Requires: api.Do.GetGroup, Show: showGroup,
+		Name: nameFrom(api.Do.GetGroup, func(_ *Request, g api.Group) string { return g.DisplayName }),
+	},
 }
 
 // groupList is the data for the groups page.

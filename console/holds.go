@@ -17,10 +17,12 @@ var holdPages = []Page{
 	{
 		Path: holdsPath, Title: "Held sign-ins", Section: sectionUsers, File: "held-sign-ins", Requires: api.Do.ListHolds, Show: showHolds,
 		Actions: map[string]Action{"answer-all": answerAllHolds, "allow": allowAccount},
+		Tasks:   []string{"Say whose account it is: rehire, duplicate, link, waiting"},
 	},
 	{
 		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold, Show: showHold,
 		Actions: map[string]Action{"same-person": answerSamePerson, "different-person": answerDifferentPerson, "refuse": refuseAccount},
+		Name:    nameFrom(api.Do.GetHold, func(req *Request, h api.Hold) string { return req.newHoldView(h).Label() }),
 	},
 }
 

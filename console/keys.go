@@ -23,6 +23,7 @@ var keyPages = []Page{
 			"create-machine": createMachineClient,
 			"revoke-machine": revokeMachineClient,
 		},
+		Tasks: []string{"Create or revoke an API key: keys, tokens, credentials"},
 	},
 }
 
@@ -35,6 +36,7 @@ var regionKeyPages = []Page{
 			"revoke-only": newRevokeKeyAction(api.Do.RevokeKey, false),
 			"revoke-all":  newRevokeKeyAction(api.Do.RevokeKey, true),
 		},
+		Tasks: []string{"Create or revoke an API key: keys, tokens, credentials"},
 	},
 }
 

@@ -25,12 +25,17 @@ var logPages = []Page{
 		Requires: api.Do.ListSyncLog,
 		Show:     showSyncLog,
 		Download: newLogDownloader(api.Do.SaveSyncLog),
+		Tasks: []string{
+			"Find out why a user was not synced: SCIM errors, provisioning failed, missing",
+			"See who was added to a group: members, removed",
+		},
 	},
 	{
 		Path: "/sync-log/:id", Title: "SCIM request", Parent: "/sync-log", File: "sync-row", Requires: api.Do.GetSyncRow,
 		Show: showSyncRow, Actions: map[string]Action{
 			"replay": replaySyncRow,
 		},
+		Name: nameFrom(api.Do.GetSyncRow, func(req *Request, row api.SyncRow) string { return req.newSyncLogRow(row).Sentence.String() }),
 	},
 	{
 		Path:     "/sign-ins",
@@ -40,6 +45,7 @@ var logPages = []Page{
 		Requires: api.Do.ListSignIns,
 		Show:     showSignIns,
 		Download: newLogDownloader(api.Do.SaveSignIns),
+		Tasks:    []string{"Find out why a user cannot sign in: login, refused, rejected, locked out, reference, error"},
 	},
 	{
 		Path:     "/audit",
@@ -49,6 +55,7 @@ var logPages = []Page{
 		Requires: api.Do.ListAudit,
 		Show:     showAuditLog,
 		Download: newLogDownloader(api.Do.SaveAudit),
+		Tasks:    []string{"See who changed what: audit trail, auditor, history, compliance"},
 	},
 }
 
@@ -61,6 +68,7 @@ var regionLogPages = []Page{
 		Requires: api.Do.ListRegionAudit,
 		Show:     showAuditLog,
 		Download: newLogDownloader(api.Do.SaveRegionAudit),
+		Tasks:    []string{"See who changed what: audit trail, auditor, history, compliance"},
 	},
 }
 

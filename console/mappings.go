@@ -21,6 +21,7 @@ var mappingPages = []Page{
 		Show: showMappings, Actions: map[string]Action{
 			"edit": editMappings, "review": reviewMappings, "take-over": replaceDeletedGroups,
 		},
+		Tasks: []string{"Give a group a role or a team: map, rules, roles, administrator"},
 	},
 	accessMapPage,
 	{

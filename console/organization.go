@@ -1,7 +1,7 @@
 package console
 
 // OrganizationPages lists the pages of an organization, in menu order.
-var OrganizationPages = withSearchPage(
+var OrganizationPages = withSearchPage(nil,
 	overviewPages,
 	setupPages,
 	peoplePages,

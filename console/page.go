@@ -32,6 +32,12 @@ type Page struct {
 
 	Download func(*Request) (api.Download, error) // serves the page's list as CSV at Path + ".csv"; nil if there is no download
 
+	// Tasks lets the search find the page by what can be done there. Each task is an English title, a colon, and further words
+	// that people search for: "Renew a certificate: SAML, expired". The whole text is the translation key.
+	Tasks []string
+	// Name lets the search find the page by ID. It returns the name of the resource with the request's ID; see nameFrom.
+	Name func(*Request) (string, error)
+
 	// IsRelevant reports whether the menu and the search list the page for this organization. If it is nil, they always do.
 	// The first page of a section must not have it.
 	IsRelevant func(*Request) bool

@@ -23,6 +23,11 @@ var peoplePages = []Page{
 			"activate": activateUsers.run, "deactivate": deactivateUsers.run, "sign-out": signOutUsers.run,
 			"delete": deleteUsers.run, "reinvite": resendInvitations.run, "block": blockUsers.run,
 		},
+		Tasks: []string{
+			"Remove a leaver’s access: leavers, block, deactivate, offboarding, terminate, revoke, sessions",
+			"Find out why a user has a role: roles, administrator, permissions, explain access",
+			"Invite a user: add, invitation, guest",
+		},
 	},
 	{
 		Path: "/user-names", Title: "User names", Parent: "/people", File: "usernames", Requires: api.Do.RenameUsers,

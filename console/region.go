@@ -9,7 +9,7 @@ import (
 )
 
 // RegionPages lists the operator's pages for the whole region, in menu order.
-var RegionPages = withSearchPage(
+var RegionPages = withSearchPage(OrganizationPages,
 	regionPages,
 	backupPages,
 	organizationListPages,
@@ -25,11 +25,14 @@ var RegionPages = withSearchPage(
 )
 
 var regionPages = []Page{
-	{Path: "", Title: "Region", Section: sectionOverview, File: "region", Requires: api.Do.ListMembers, Show: showRegion, Actions: map[string]Action{
-		"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeNode), "allow": allowNodeToRejoin,
-		"loud":      withConfirmation(confirmEndQuiet, leaveQuietMode),
-		"loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
-	}},
+	{
+		Path: "", Title: "Region", Section: sectionOverview, File: "region", Requires: api.Do.ListMembers, Show: showRegion, Actions: map[string]Action{
+			"lead": transferLeadership, "remove": withConfirmation(confirmRemoveNode, removeNode), "allow": allowNodeToRejoin,
+			"loud":      withConfirmation(confirmEndQuiet, leaveQuietMode),
+			"loud-drop": withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode),
+		},
+		Tasks: []string{"Check the nodes: cluster, health, leader, certificates, disks, quiet mode"},
+	},
 	{
 		Path: "/failing", Title: "Failing organizations", Parent: "", File: "failing", Requires: api.Do.ListFailingOrganizations,
 		Show: showFailingOrganizations,

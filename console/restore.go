@@ -15,6 +15,10 @@ var restorePages = []Page{
 			"restore": restoreUser, "restore-selected": restoreUsers.run,
 			"erase": eraseUser,
 		},
+		Tasks: []string{
+			"Restore deleted users or lost access: undo, mistake, recover",
+			"Erase a deleted user: GDPR, privacy, erasure",
+		},
 	},
 	{
 		Path: "/restore/:id", Title: "Lost access", Parent: "/restore", File: "loss", Requires: api.Do.GetLoss, Show: showLoss,
@@ -23,6 +27,7 @@ var restorePages = []Page{
 			"restore-all": withConfirmation(confirmRestoreAll, restoreLossForAllUsers),
 			"end":         withImpact(countUsersLosingAccess, withConfirmation(confirmRemoveRestoredAccess, removeRestoredAccess)),
 		},
+		Name: nameFrom(api.Do.GetLoss, func(req *Request, l api.LossWithPeople) string { return nameLoss(req, l.Loss) }),
 	},
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
@@ -16,12 +17,16 @@ const searchPath = "/search"
 // firstResults selects the results that are shown of each kind. The list of that kind has the rest.
 var firstResults = api.Paging{PageSize: 5}
 
-// withSearchPage joins lists of pages, and adds the page that searches them.
-func withSearchPage(lists ...[]Page) []Page {
+// withSearchPage joins lists of pages, and adds the page that searches them. The region's search also leads to the pages of
+// organizations; for an organization's own search, organizationPages is nil.
+func withSearchPage(organizationPages []Page, lists ...[]Page) []Page {
 	all := slices.Concat(lists...)
+	if organizationPages == nil {
+		organizationPages = all
+	}
 	return append(all, Page{
 		Path: searchPath, Title: "Search", Parent: "", File: "search", Requires: anyCaller{},
-		Show: func(req *Request) (any, error) { return showSearch(req, all) },
+		Show: func(req *Request) (any, error) { return showSearch(req.withSharedView(), all, organizationPages) },
 	})
 }
 
@@ -47,18 +52,19 @@ type searchSection struct {
 	Title   string // English
 	Results []searchResult
 	MoreURL string // the list with all results; empty if there are no more
+	Note    string // says that results are missing, if no list has them
 }
 
 type searchResult struct{ Name, Detail, URL string }
 
 // showSearch finds results only through operations that the caller may run. Without a search text, it lists the pages.
-func showSearch(req *Request, all []Page) (any, error) {
+func showSearch(req *Request, all, organizationPages []Page) (any, error) {
 	in, err := openapi.ReadForm[searchQuery](req.Query)
 	if err != nil {
 		return nil, err
 	}
 	data := searchData{Search: in.Search, Sections: []searchSection{searchPages(req, all, in.Search)}}
-	for _, source := range listSearchSources(req, in.Search) {
+	for _, source := range listSearchSources(req, all, organizationPages, in.Search) {
 		section, err := source(req, in.Search)
 		if err != nil {
 			return nil, err
@@ -72,7 +78,7 @@ func showSearch(req *Request, all []Page) (any, error) {
 type searchSource func(req *Request, search string) (searchSection, error)
 
 // listSearchSources returns the kinds of resources that the caller may search from the current page.
-func listSearchSources(req *Request, search string) (sources []searchSource) {
+func listSearchSources(req *Request, all, organizationPages []Page, search string) (sources []searchSource) {
 	inOrganization, mayListTeams := req.Organization.ID != "", api.Do.ListTeams.Allows(req.Caller)
 	add := func(source searchSource, isAllowed bool) {
 		if isAllowed && search != "" {
@@ -83,6 +89,8 @@ func listSearchSources(req *Request, search string) (sources []searchSource) {
 	add(searchTeams, inOrganization && mayListTeams)
 	add(searchCallerTeams, inOrganization && !mayListTeams && api.Do.GetTeam.Allows(req.Caller))
 	add(searchGroups, inOrganization && api.Do.ListGroups.Allows(req.Caller))
+	add(exactSearch{pages: all, organizationPages: organizationPages}.run, true)
+	add(func(req *Request, search string) (searchSection, error) { return searchTasks(req, all, search), nil }, true)
 	add(searchOrganizations, api.Do.ListOrganizations.Allows(req.Caller))
 	return sources
 }
@@ -109,6 +117,22 @@ func searchPages(req *Request, all []Page, search string) searchSection {
 	return found
 }
 
+// searchTasks finds the tasks of the pages that the caller may open, in the caller's language and in English.
+func searchTasks(req *Request, all []Page, search string) searchSection {
+	found, search := searchSection{Title: "Tasks"}, directory.Fold(search)
+	for _, page := range all {
+		for _, task := range page.Tasks {
+			translated := req.Language.Text(task)
+			if directory.ContainsWords(search, directory.Fold(task), directory.Fold(translated)) &&
+				page.Requires.Allows(req.Caller) && page.isRelevant(req) {
+				title, _, _ := strings.Cut(translated, ":")
+				found.Results = append(found.Results, searchResult{title, req.Language.Text(page.Title), req.URL(page.Path)})
+			}
+		}
+	}
+	return found
+}
+
 func searchUsers(req *Request, search string) (searchSection, error) {
 	found, err := runOp(req, api.Do.ListUsers, api.UserQuery{Search: search, Order: orderByName, Paging: firstResults})
 	results := collections.Map(found.Users, func(u api.User) searchResult {
@@ -118,7 +142,7 @@ func searchUsers(req *Request, search string) (searchSection, error) {
 		}
 		return result
 	})
-	return searchSection{"Users", results, moreResultsURL(req.URL("/people"), search, found.NextPage)}, err
+	return searchSection{Title: "Users", Results: results, MoreURL: moreResultsURL(req.URL("/people"), search, found.NextPage)}, err
 }
 
 func searchTeams(req *Request, search string) (searchSection, error) {
@@ -126,7 +150,7 @@ func searchTeams(req *Request, search string) (searchSection, error) {
 	results := collections.Map(found.Teams, func(t api.Team) searchResult {
 		return searchResult{Name: t.Name, URL: req.URL("/teams/" + t.ID)}
 	})
-	return searchSection{"Teams", results, moreResultsURL(req.URL("/teams"), search, found.NextPage)}, err
+	return searchSection{Title: "Teams", Results: results, MoreURL: moreResultsURL(req.URL("/teams"), search, found.NextPage)}, err
 }
 
 // searchCallerTeams finds the teams that a member administers. It returns all matches, because a member has no list of teams.
@@ -146,7 +170,7 @@ func searchGroups(req *Request, search string) (searchSection, error) {
 	results := collections.Map(found.Groups, func(g api.Group) searchResult {
 		return searchResult{Name: g.DisplayName, URL: req.URL("/groups/" + g.ID)}
 	})
-	return searchSection{"Groups", results, moreResultsURL(req.URL("/groups"), search, found.NextPage)}, err
+	return searchSection{Title: "Groups", Results: results, MoreURL: moreResultsURL(req.URL("/groups"), search, found.NextPage)}, err
 }
 
 func searchOrganizations(req *Request, search string) (searchSection, error) {
@@ -156,7 +180,7 @@ func searchOrganizations(req *Request, search string) (searchSection, error) {
 	results := collections.Map(found.Organizations, func(o api.Organization) searchResult {
 		return searchResult{Name: o.Name, Detail: o.Slug, URL: RootURL(o.Slug)}
 	})
-	return searchSection{"Organizations", results, moreResultsURL(region.URL("/organizations"), search, found.NextPage)}, err
+	return searchSection{Title: "Organizations", Results: results, MoreURL: moreResultsURL(region.URL("/organizations"), search, found.NextPage)}, err
 }
 
 func moreResultsURL(list, search string, next api.NextPage) string {

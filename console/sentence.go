@@ -15,6 +15,14 @@ type sentencePart struct {
 	Name, URL string // URL is empty if the resource has no page
 }
 
+// String returns the sentence without its links.
+func (s sentence) String() (text string) {
+	for _, part := range s {
+		text += part.Text + part.Name
+	}
+	return text
+}
+
 // buildSentence translates a format, and fills in its placeholders {actor} and {subject}.
 func (req *Request) buildSentence(format string, actor, subject sentencePart) sentence {
 	return fillSentence(req.Language.Text(format), map[string]sentencePart{"actor": actor, "subject": subject})

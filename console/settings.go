@@ -14,6 +14,7 @@ var settingsPages = []Page{
 		Show: showSettings, Actions: map[string]Action{
 			"save": saveSettings,
 		},
+		Tasks: []string{"Add a break-glass account: emergency, outage, lockout"},
 	},
 }
 

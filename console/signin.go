@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -29,6 +30,12 @@ var signInPages = []Page{
 			"enable":      newButtonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
 			"reset-links": resetLinks,
 		},
+		Tasks: []string{
+			"Renew a SAML certificate: certificates, metadata, expires, expired, rotate",
+			"Renew the client secret: OIDC, OpenID Connect, expires, expired, rotate",
+			"Connect an identity provider: SSO, IdP, connection, SAML, OIDC, Okta, Entra ID, Azure, Google",
+		},
+		Name: nameFrom(api.Do.GetConnection, func(_ *Request, c api.Connection) string { return cmp.Or(c.Name, providerForIssuer(c.Issuer).Name) }),
 	},
 	{
 		Path: "/connect/:id", Title: "Connect an identity provider", Parent: "/sign-in", File: "connect",
@@ -53,6 +60,9 @@ var signInPages = []Page{
 			"disable": confirmDisableConnection, "disable-now": disableConnection,
 			"enable": newFormAction(api.Do.EnableConnectionRequest, Result{Text: "The connection was re-enabled."}),
 		},
+		Name: nameFrom(api.Do.GetConnectionRequest, func(_ *Request, r api.ConnectionRequest) string {
+			return cmp.Or(r.Name, providerForIssuer(r.Issuer).Name)
+		}),
 	},
 }
 

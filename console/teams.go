@@ -27,6 +27,7 @@ var teamPages = []Page{
 
 			"remove-selected": leaveIfLockedOut(withImpact(countUsersLosingAccess, removeTeamMembers)),
 		},
+		Name: nameFrom(api.Do.GetTeam, func(_ *Request, t api.Team) string { return t.Name }),
 	},
 }
 

@@ -30,6 +30,9 @@ var userPage = Page{
 		"block":      blockUser,
 		"unblock":    unblockUser,
 	},
+	Name: nameFrom(api.Do.GetUser, func(req *Request, u api.UserWithGroups) string {
+		return req.Language.FormatUserName(cmp.Or(u.DisplayName, u.UserName))
+	}),
 }
 
 // personData is the data for a user's page.

@@ -23,6 +23,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 			Show: newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
 				"create": newWebhookSecretAction(do.CreateWebhook),
 			},
+			Tasks: []string{"Send events to another system: webhook, notifications, integration"},
 		},
 		{
 			Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook,
@@ -38,6 +39,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 					Text: "The webhook was deleted.", Redirect: "/webhooks",
 				})),
 			}, CallsExternalHost: true,
+			Name: nameFrom(do.GetWebhook, func(_ *Request, w api.Webhook) string { return w.Name }),
 		},
 	}
 }

@@ -89,5 +89,5 @@ func BenchmarkManyOrganizations(b *testing.B) {
 		env.Ledger.MustApplyMany(id, len(payloads), func(i int) command.Payload { return payloads[i] })
 	}
 	benchmarkPages(b, env, "/region/", "organizations", "organizations?order=-users", "organizations?order=-last_sync",
-		"organizations?needs_attention=true", "failing", "search?search=societe")
+		"organizations?needs_attention=true", "failing", "search?search=societe", "search?search=1a2b3c4d", "search?search=ann@acme.example")
 }
