@@ -27,7 +27,7 @@ func (s *Service) createBackup(ctx context.Context, call api.Call, _ api.None) (
 	}
 	if view.QuietSince() != 0 {
 		return api.Download{}, directory.Errorf(directory.KindConflict, "",
-			"cannot create a backup in quiet mode because the region may have been restored as a drill; run 'domicile quiet end' first")
+			"cannot create a backup in quiet mode because the region may have been restored as a drill; end quiet mode first")
 	}
 	// List the backups first. This call has a short timeout, so an unreachable backup location is detected within
 	// seconds.

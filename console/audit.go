@@ -36,6 +36,7 @@ func showAuditLog(req *Request) (any, error) {
 	log, err := runOpWithForm(req, list, req.Query)
 	page := newLogPage(req, "/audit", collections.Map(log.Rows, req.newAuditRow), log.NextPage)
 	page.Oldest = log.Oldest
+	req.nameDeletedSubjects(page.Rows)
 	return page, err
 }
 

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -98,6 +99,23 @@ func (req *Request) activateUser(id string) error {
 		return directory.Errorf(directory.KindConflict, "", "this user is blocked or waits for an answer; continue on the user’s page")
 	}
 	return req.setUserActive(id, true)
+}
+
+// findUserToConvert returns the ID of the manually managed user because of whom a SCIM request failed. It returns "" if there is
+// none, or if the caller may not convert users.
+func (req *Request) findUserToConvert(row *api.SyncRow) string {
+	isCause := row.Status == http.StatusNotFound || (row.Status == http.StatusConflict && row.Method == http.MethodPost)
+	if !isCause || row.Resource != "User" || row.Name == "" || !convertToSCIM.requires.Allows(req.Caller) {
+		return ""
+	}
+	named, _ := runOp(req, api.Do.ListUsers, api.UserQuery{Named: row.Name})
+	for _, user := range named.Users {
+		hasName := directory.Fold(user.UserName) == directory.Fold(row.Name)
+		if user.Source == "invited" && (user.ID == row.ResourceID || (row.Status == http.StatusConflict && hasName)) {
+			return user.ID
+		}
+	}
+	return ""
 }
 
 func (req *Request) convertUser(id, to string) error {

@@ -20,8 +20,8 @@ func (req *Request) describeEvent(event *api.Event, users map[string]actorView) 
 	}
 	if event.User != nil {
 		user := req.lookupActor("user:"+event.User.ID, users)
-		if user.URL == "" { // the user was deleted
-			user.Name = cmp.Or(event.User.UserName, user.Name)
+		if user.URL == "" { // the user was erased
+			user.Name = cmp.Or(event.User.UserName, req.Language.Text("A former user"))
 		}
 		values["user"] = sentencePart{Name: user.Name, URL: user.URL}
 	}

@@ -22,8 +22,17 @@ var holdPages = []Page{
 	{
 		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold, Show: showHold,
 		Actions: map[string]Action{"same-person": answerSamePerson, "different-person": answerDifferentPerson, "refuse": refuseAccount},
-		Name:    nameFrom(api.Do.GetHold, func(req *Request, h api.Hold) string { return req.newHoldView(h).Label() }),
+		Name:    nameHold,
 	},
+}
+
+// nameHold accepts only an ID. GetHold also accepts a reference, for which the search has a result with the lasting URL.
+func nameHold(req *Request) (string, error) {
+	hold, err := runOp(req, api.Do.GetHold, api.None{}, req.ID)
+	if err == nil && hold.ID != req.ID {
+		err = &directory.Error{Kind: directory.KindNotFound}
+	}
+	return req.newHoldView(hold).Label(), err
 }
 
 // holdCause explains in English why the rules cannot say whose account it is.

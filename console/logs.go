@@ -148,6 +148,7 @@ type syncRowData struct {
 	Curl           string             // curl command that repeats the request; empty if the request body is unknown
 	DryRun         *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
 	DryRunResponse string             // response body of the dry run, as indented JSON
+	UserToConvert  string             // see findUserToConvert
 }
 
 // CanReplay reports whether the entry still has enough of a SCIM request for api.Do.ReplaySyncRow.
@@ -175,9 +176,10 @@ func showSyncRow(req *Request) (any, error) {
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
 	actor := req.newNamedActorView(row.Actor, row.ActorName)
 	return syncRowData{
-		syncLogRow: syncLogRow{SyncRow: row, Sentence: req.describeSyncRow(&row, actor, req.syncResourceURL(&row))},
-		Document:   indentJSON(row.Document),
-		Curl:       buildCurlCommand(row, organization.SCIMBase),
+		syncLogRow:    syncLogRow{SyncRow: row, Sentence: req.describeSyncRow(&row, actor, req.syncResourceURL(&row))},
+		Document:      indentJSON(row.Document),
+		Curl:          buildCurlCommand(row, organization.SCIMBase),
+		UserToConvert: req.findUserToConvert(&row),
 	}, err
 }
 

@@ -15,6 +15,7 @@ const (
 	lossAlertPeriod = 7 * 24 * time.Hour  // how long a large loss of access needs attention
 	moveTaskPeriod  = 30 * 24 * time.Hour // how long the tasks after a move need attention
 	refusalPeriod   = 24 * time.Hour      // how long a refused sign-in needs attention
+	minNotableLoss  = 5                   // number of users from which a loss below the alert thresholds is worth a look
 	maxSyncItems    = 3                   // number of failed SCIM requests that get an item of their own
 )
 
@@ -325,15 +326,24 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	return err
 }
 
-// checkLosses adds the recent losses of access that exceeded the alert thresholds and have not been restored.
+// checkLosses adds the recent losses of access that have not been restored: a warning if one exceeded the alert thresholds, and a
+// reminder if it only affected several users.
 func (l *attentionList) checkLosses() error {
 	losses, err := runOp(l.req, api.Do.ListLosses, api.Paging{PageSize: 50})
 	for _, loss := range losses.Losses {
-		if loss.OverThreshold && loss.Restored == 0 && time.Since(loss.Last) < lossAlertPeriod {
-			item := l.add(warning, "%d users lost access on %s. If this was a mistake, you can restore it.", loss.People,
-				l.formatDate(loss.Started))
-			item.link("Review the change", l.req.URL("/restore/"+loss.ID)).DismissKey = l.req.dismissKey("loss " + loss.ID)
+		level, occurrence := warning, "loss "
+		switch {
+		case loss.Restored > 0 || time.Since(loss.Last) >= lossAlertPeriod:
+			continue
+		case loss.OverThreshold:
+		case loss.People >= minNotableLoss:
+			level, occurrence = reminder, "small loss " // Dismissing it must not hide the warning if the loss grows.
+		default:
+			continue
 		}
+		item := l.add(level, "%d users lost access on %s. If this was a mistake, you can restore it.", loss.People, l.formatDate(loss.Started))
+		item.link("Review the change", l.req.URL("/restore/"+loss.ID))
+		item.Detail, item.DismissKey = nameLoss(l.req, loss), l.req.dismissKey(occurrence+loss.ID)
 	}
 	return err
 }

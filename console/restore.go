@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/ui"
 )
 
 var restorePages = []Page{
@@ -190,3 +191,8 @@ func removeRestoredAccess(req *Request) (Result, error) {
 var eraseUser = withUserConfirmation(confirmPrompt{
 	Title: "Erase %s permanently?", Text: "The user’s personal data is erased, and the user can no longer be restored.", Button: "Erase permanently",
 }, newButtonAction(api.Do.EraseUser, Result{Text: "The user was erased permanently."}, "user"))
+
+// nameLoss returns the cause of a loss as a sentence.
+func nameLoss(req *Request, loss api.Loss) string {
+	return ui.ToSentence(req.Language.Text(loss.Reason, loss.Values...))
+}

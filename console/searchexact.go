@@ -3,28 +3,15 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"slices"
 	"strings"
 
 	"domicile/admin"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
-	"domicile/internal/ui"
 )
 
 // maxSearchedOrganizations limits the organizations whose exact matches the operator sees. A consultant may be a user in thousands.
 const maxSearchedOrganizations = 20
-
-// nameFrom returns a Page.Name that reads the resource with an operation.
-func nameFrom[In, Out any](get api.Operation[In, Out], name func(*Request, Out) string) func(*Request) (string, error) {
-	return func(req *Request) (string, error) {
-		resource, err := runOp(req, get, *new(In), req.ID)
-		if err != nil {
-			return "", err
-		}
-		return name(req, resource), nil
-	}
-}
 
 // exactSearch finds what has exactly an ID, a reference or an address.
 type exactSearch struct {
@@ -37,6 +24,11 @@ type exactSearch struct {
 func (s exactSearch) run(req *Request, search string) (searchSection, error) {
 	s.ExactQuery, s.found = admin.ParseExactQuery(search), searchSection{Title: "Exact matches"}
 	err := s.addByID(req, s.pages, s.ID)
+	if s.ID != "" && api.Do.GetCounts.Allows(req.Caller) {
+		if o := req.withOrganizationScope(s.ID).Organization; o.Slug != "" && o.Slug != s.ID {
+			s.add(searchResult{o.Name, req.Language.Text("Organization"), RootURL(o.Slug)})
+		}
+	}
 	if req.Organization.ID != "" {
 		err = cmp.Or(err, s.addSignIns(req))
 	}
@@ -46,11 +38,7 @@ func (s exactSearch) run(req *Request, search string) (searchSection, error) {
 	return s.found, err
 }
 
-func (s *exactSearch) add(result searchResult) {
-	if !slices.Contains(s.found.Results, result) {
-		s.found.Results = append(s.found.Results, result)
-	}
-}
+func (s *exactSearch) add(result searchResult) { s.found.Results = append(s.found.Results, result) }
 
 // addByID asks each page that the caller may open whether it shows a resource with the ID.
 func (s *exactSearch) addByID(req *Request, pages []Page, id string) error {
@@ -103,11 +91,6 @@ func (s *exactSearch) addSignIns(req *Request) error {
 
 // addOtherOrganizations runs the same operations as a search within each organization, so the same permissions apply.
 func (s *exactSearch) addOtherOrganizations(req *Request) error {
-	if s.ID != "" {
-		if o := req.withOrganizationScope(s.ID).Organization; o.Slug != "" {
-			s.add(searchResult{o.Name, req.Language.Text("Organization"), RootURL(o.Slug)})
-		}
-	}
 	locations, err := req.Console.Locate(req, api.Call{Caller: req.Caller}, s.ExactQuery, maxSearchedOrganizations+1)
 	for i, location := range locations {
 		if i == maxSearchedOrganizations {
@@ -133,9 +116,4 @@ func (s *exactSearch) addOrganization(req *Request, users []directory.ResourceID
 		s.found.Results[i].Detail += " · " + req.Organization.Name
 	}
 	return err
-}
-
-// nameLoss returns the cause of a loss as a sentence.
-func nameLoss(req *Request, loss api.Loss) string {
-	return ui.ToSentence(req.Language.Text(loss.Reason, loss.Values...))
 }

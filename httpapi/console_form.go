@@ -63,6 +63,9 @@ func (srv *server) renderPageWithErrors(
 	}
 	httpErr := toHTTPError(err)
 	fieldErrors := []ui.FormError{{Field: httpErr.field, Text: httpErr.translate(req.Language)}}
+	if httpErr.status == http.StatusConflict { // Other errors list IDs for the reader to choose from.
+		fieldErrors[0].Text = req.ReplaceIDsWithNames(all, fieldErrors[0].Text)
+	}
 	for _, other := range httpErr.others {
 		fieldErrors = append(fieldErrors, ui.FormError{
 			Field: other.Field, Text: ui.ToSentence(req.Language.Translate(other.Message())),

@@ -55,6 +55,9 @@ func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
 		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
+	if scimErr.Status == statusNotFound {
+		r.nameHiddenUser(&row)
+	}
 	if user, ok := r.findStillActiveUser(); ok {
 		row.ID = user.ID
 		row.Name = user.UserName
@@ -62,6 +65,21 @@ func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 	}
 	row.Document = t.encodeRedactedJSON(body)
 	return row
+}
+
+// nameHiddenUser tells the owners why a user whom they know was not found. The response says only that the ID does not exist, because
+// an identity provider must not learn about other users.
+func (r *request) nameHiddenUser(row *directory.SyncRow) {
+	o := r.lastOrganization
+	if r.kind != Users || o == nil {
+		return
+	}
+	if found, isVisible := findRecord(o, Users, r.id); found.user != nil && !isVisible {
+		row.ID, row.Name = found.user.ID, found.user.UserName
+		row.Detail = "this user is managed manually, so the identity provider cannot change or deactivate them"
+	} else if deleted, ok := o.DeletedUser(row.ID); ok {
+		row.Name, row.Detail = deleted.User.UserName, "this user was deleted"
+	}
 }
 
 // redactDetail removes all quoted values from an error detail if the detail mentions a secret attribute.

@@ -35,8 +35,7 @@ func (r *request) findUserToTakeOver(o *state.Organization, fields *command.User
 	case !o.IdentityFacts().TakeoverAllowed && len(o.GroupsFromSignIns(users[0])) > 0:
 		return nil, directory.Errorf(directory.KindConflict, "userName",
 			"userName %s matches a user who was created at sign-in, and who would lose the groups from their sign-ins. "+
-				"An organization owner must allow SCIM to take over such users, in the console or with: %s",
-			schema.Quote(fields.UserName), "domicile user allow-takeover "+o.Record().Slug)
+				"An organization owner must allow SCIM to take over such users. The console’s overview asks for this", schema.Quote(fields.UserName))
 	default:
 		return users[0], nil
 	}

@@ -128,7 +128,7 @@ func TestBulk_takesOverAJustInTimeUser(t *testing.T) {
 }
 
 func TestCreateUser_takesOverNoUserInDoubt(t *testing.T) {
-	const convert = "domicile user convert"
+	const convert = "Convert to SCIM"
 	for name, test := range map[string]struct {
 		prepare      func(env *testEnv)
 		body, detail string
@@ -173,7 +173,7 @@ func TestCreateUser_endsGroupsFromSignInsOnlyIfAnOwnerAllowsIt(t *testing.T) {
 	env := newJustInTimeEnv(t, command.MaxLevel)
 	ann := env.signInJustInTime(annAddress, "staff")
 	for _, body := range []string{annJSON("00u1"), providerUserJSON("alee", annAddress, "alee")} {
-		wantConflict(t, env.tryCreateUser(t, body), "domicile user allow-takeover "+env.currentOrganization().Record().Slug)
+		wantConflict(t, env.tryCreateUser(t, body), "must allow SCIM to take over")
 	}
 	env.ledger.MustApply(env.org, new(command.AllowTakeover))
 	if env.create(t, scim.Users, annJSON("00u1")) != ann || len(env.currentOrganization().GroupsFromSignIns(env.user(ann))) != 0 {
@@ -184,10 +184,10 @@ func TestCreateUser_endsGroupsFromSignInsOnlyIfAnOwnerAllowsIt(t *testing.T) {
 func TestJustInTimeUser_isLeftAloneDuringAnUpgrade(t *testing.T) {
 	env := newJustInTimeEnv(t, command.Level24)
 	env.signInJustInTime(annAddress)
-	wantConflict(t, env.tryCreateUser(t, annJSON("00u1")), "domicile user convert")
+	wantConflict(t, env.tryCreateUser(t, annJSON("00u1")), "Convert to SCIM")
 	other := env.create(t, scim.Users, userJSON("alee"))
 	_, err := env.replace(scim.Users, other, annJSON("00u1"), scim.Conditions{})
-	wantConflict(t, err, "domicile user convert")
+	wantConflict(t, err, "Convert to SCIM")
 	env.wantQuestion(t)
 }
 

@@ -27,7 +27,7 @@ func TestOwnership_protectsUnprovisionedUsers(t *testing.T) {
 
 		_, err := env.Create(t.Context(), env.actor, scim.Users, []byte(userJSON("Owner@Example.com")), scim.Query{})
 		if scimErr := requireSCIMError(t, err, 409, "uniqueness"); !strings.Contains(scimErr.Detail,
-			"not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "domicile user convert ") ||
+			"not provisioned through SCIM") || !strings.Contains(scimErr.Detail, "Convert to SCIM") ||
 			strings.Contains(scimErr.Detail, string(hidden)) {
 			t.Errorf("the detail is %q", scimErr.Detail)
 		}

@@ -212,7 +212,7 @@ func explainConflict(o *state.Organization, kind Kind, attribute, value string, 
 		detail += "; groups can share a name only if they have different externalId values"
 	}
 	if existing, ok := findByUniqueName(o, kind, value); ok && !existing.isVisible() {
-		detail = "is already taken by a user who was not provisioned through SCIM. An organization owner can either rename that user or convert the account to SCIM with: domicile user convert " + o.Record().Slug + " " + schema.Quote(value) + " --to scim"
+		detail = "is already taken by a user who was not provisioned through SCIM. An organization owner can either rename that user, or choose “Convert to SCIM” for them in the console"
 	}
 	return directory.Errorf(directory.KindConflict, attribute, "%s %s %s", attribute, schema.Quote(value), detail)
 }

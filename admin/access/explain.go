@@ -40,6 +40,7 @@ func (s *Service) Explain(ctx context.Context, call api.Call, in api.Explanation
 		return out, directory.Errorf(directory.KindInvalid, "of", "%s matches %d teams; specify one by ID: %s", in.Target,
 			len(ids), strings.Join(ids, ", "))
 	}
+	nameActors(view, o, call.Caller, &out.Access)
 	names := groupNames{o: o}
 	for _, origin := range groups {
 		out.Groups = append(out.Groups, cmp.Or(names.lookup(origin).name, string(origin)))

@@ -15,7 +15,7 @@ import (
 
 // GetUserAccess returns a user's roles and teams, with the reasons for each.
 func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) (api.UserAccess, error) {
-	o, err := s.Organization(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.UserAccess{}, err
 	}
@@ -24,7 +24,9 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 		return api.UserAccess{}, ledger.NotFoundError("user", call.ID)
 	}
 	found := o.DeriveAccess(user, s.now())
-	return ToAPIUserAccess(o, user, &found), nil
+	out := ToAPIUserAccess(o, user, &found)
+	nameActors(view, o, call.Caller, &out)
+	return out, nil
 }
 
 // ToAPIUserAccess converts a user's derived access to its API form.

@@ -226,14 +226,15 @@ type UserInTeam struct {
 
 // Reason is one reason why a user has a role.
 type Reason struct {
-	Kind     string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"The source of the role. 'root' means that the user is the root user. 'default' means that every user has the role. 'group' means that the user is in a mapped group. 'grant' means that the role was assigned manually. 'override' means that the team role was overridden manually."`
-	Role     string     `json:"role"`
-	Group    *UserGroup `json:"group,omitempty"`
-	Restored bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
-	Loss     string     `json:"loss_id,omitempty" doc:"The ID of the lost access record that was used to restore this access."`
-	Since    *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
-	Mapped   *time.Time `json:"mapped_at,omitempty" doc:"When the group was mapped to this role. Set only if that was after the user joined the group, and within the last 20 changes of the mappings."`
-	Actor    string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
-	Request  string     `json:"request_id,omitempty" doc:"The ID of the SCIM request that made the change. Available only while the request is still in the sync log."`
-	Expires  *time.Time `json:"expires_at,omitempty"`
+	Kind      string     `json:"kind" is:"enum=root|default|group|grant|override" doc:"The source of the role. 'root' means that the user is the root user. 'default' means that every user has the role. 'group' means that the user is in a mapped group. 'grant' means that the role was assigned manually. 'override' means that the team role was overridden manually."`
+	Role      string     `json:"role"`
+	Group     *UserGroup `json:"group,omitempty"`
+	Restored  bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
+	Loss      string     `json:"loss_id,omitempty" doc:"The ID of the lost access record that was used to restore this access."`
+	Since     *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
+	Mapped    *time.Time `json:"mapped_at,omitempty" doc:"When the group was mapped to this role. Set only if that was after the user joined the group, and within the last 20 changes of the mappings."`
+	Actor     string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
+	ActorName string     `json:"actor_name,omitempty" doc:"The actor's current name. Set only when one user's access is read or explained, and only if the actor still exists."`
+	Request   string     `json:"request_id,omitempty" doc:"The ID of the SCIM request that made the change. Available only while the request is still in the sync log."`
+	Expires   *time.Time `json:"expires_at,omitempty"`
 }

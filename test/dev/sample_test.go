@@ -149,6 +149,7 @@ func undoSampleLoss(t *testing.T, env *devInstance) {
 	awaitText(t, owner, homeURL(us)+"/", "Ada Byron")
 	runStep(t, owner, "open the overview", chromedp.Navigate(console))
 	awaitText(t, owner, console, "2 held sign-ins wait for your answer.")
+	awaitText(t, owner, console, "8 users lost access")
 	awaitText(t, owner, console, "Last 30 days")
 	runStep(t, owner, "open the losses", chromedp.Navigate(console+"/restore"))
 	clickAndWait(t, owner, "open the latest loss", `main tbody tr:first-child a[href^="restore/"]`)

@@ -54,7 +54,7 @@ func (b *builder) planHistory() (hires []*employee) {
 }
 
 // planLoss lets the identity provider remove most members of a group, as a mistyped rule would. The loss stays below the
-// thresholds for an alert, so that the overview does not warn about it.
+// thresholds for an alert, so that no email is due.
 func (b *builder) planLoss() {
 	group := b.Company.emptiedGroup
 	members := b.cast(b.Company.emptiedGroupSize, &b.Company.departments[0])

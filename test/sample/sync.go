@@ -94,7 +94,7 @@ func (b *builder) createUserAgain(e *employee) {
 	fields := e.userFields()
 	b.sync(nil, &command.AppendSyncLog{Rows: []directory.SyncRow{{
 		Resource: "User", Name: e.email, Status: http.StatusConflict, ScimType: "uniqueness", Document: fields.Attributes,
-		Detail: fmt.Sprintf("userName %q is already used by user %s", e.email, e.id), SyncNote: newSyncNote(directory.SyncPost),
+		Detail: fmt.Sprintf("userName %q is already taken by another User", e.email), SyncNote: newSyncNote(directory.SyncPost),
 	}}})
 	b.wait(5 * time.Second)
 	b.sync(new(newSyncNote(directory.SyncPut)), &command.ReplaceUser{ID: e.id, UserFields: fields})

@@ -87,7 +87,7 @@ func formatReasons(reasons []api.Reason) []string {
 			lines[i] += " since " + formatTime(*r.Since)
 		}
 		if r.Actor != "" {
-			lines[i] += " by " + r.Actor
+			lines[i] += " by " + formatActor(&r)
 		}
 		if r.Request != "" {
 			lines[i] += " in request " + r.Request
@@ -100,4 +100,16 @@ func formatReasons(reasons []api.Reason) []string {
 		}
 	}
 	return lines
+}
+
+// formatActor returns the actor's name. For any actor but a user it adds the kind, as in: token "Okta".
+func formatActor(r *api.Reason) string {
+	switch kind, _, _ := strings.Cut(r.Actor, ":"); {
+	case r.ActorName == "":
+		return r.Actor
+	case kind == "user":
+		return r.ActorName
+	default:
+		return fmt.Sprintf("%s %q", kind, r.ActorName)
+	}
 }

@@ -40,30 +40,34 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 	}
 	if len(active) > 0 {
 		email.Subject = c.Text("Directory sync for %s: a deactivation failed", org.Name)
-		email.Text = slices.Insert(email.Text, 0, c.formatFailedDeactivations(active)...)
+		email.Text = slices.Insert(email.Text, 0, c.formatFailedDeactivations(o, active)...)
 	}
 	if len(rows) > 0 && uint64(len(rows)) < unreported {
 		email.Text = append(email.Text, c.Text("The latest %d:", len(rows)))
 	}
 	for _, row := range rows {
-		email.Text = append(email.Text, c.formatFailureLine(row))
+		email.Text = append(email.Text, c.formatFailureLine(o, row))
 	}
 	return email
 }
 
-func (c emailComposer) formatFailureLine(row *directory.SyncRow) string {
+func (c emailComposer) formatFailureLine(o *state.Organization, row *directory.SyncRow) string {
 	detail := cmp.Or(row.Detail, c.Text("The request was rejected"))
+	advice := adviceFor(row)
+	if user, ok := o.User(row.ID); ok && row.Status == http.StatusNotFound && user.Source != directory.SourceSCIM {
+		advice = "If the identity provider should manage this user, open the request in the sync log, and choose “Convert to SCIM”."
+	}
 	return c.FormatTime(fromLedgerTime(row.At)) + " · " + c.describeRequest(row) + ": " +
-		strings.TrimSuffix(detail, ".") + ". " + c.Text(adviceFor(row))
+		strings.TrimSuffix(detail, ".") + ". " + c.Text(advice)
 }
 
 // formatFailedDeactivations returns the paragraphs that list failed deactivations.
-func (c emailComposer) formatFailedDeactivations(rows []*directory.SyncRow) []string {
+func (c emailComposer) formatFailedDeactivations(o *state.Organization, rows []*directory.SyncRow) []string {
 	text := []string{
 		c.Text("Your identity provider could not deactivate these people, so they still have access. Fix the cause, then retry the deactivation:"),
 	}
 	for _, row := range rows[:min(len(rows), maxListedFailures)] {
-		text = append(text, c.formatFailureLine(row))
+		text = append(text, c.formatFailureLine(o, row))
 	}
 	if len(rows) > maxListedFailures {
 		text = append(text, c.Text("The sync log lists more people who were not deactivated."))
