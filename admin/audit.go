@@ -256,6 +256,12 @@ func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind
 	if client, ok := o.SCIMClient(directory.SCIMClientID(id)); ok {
 		return "client", client.Name
 	}
+	if former, ok := o.RetiredCredentialByID(id); ok {
+		if former.Kind == directory.CredentialClientSecret {
+			return "client", former.Name
+		}
+		return "token", former.Name
+	}
 	if key, ok := view.Key(o.Record().ID, directory.KeyID(id)); ok {
 		return "key", key.Name
 	}

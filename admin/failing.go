@@ -29,12 +29,17 @@ func (s *Service) newFailureFinder(ctx context.Context) (*failureFinder, error) 
 func (f *failureFinder) find(o *state.Organization) api.Failures {
 	return api.Failures{
 		SignInFailing:      len(findFailingConnections(o, f.since)) > 0,
-		SyncFailing:        isSyncFailing(o, f.since),
+		SyncFailing:        isSyncFailing(o, f.since) || f.hasFailingCredential(o),
 		CredentialRejected: len(findRejectedCredentials(f.view, o, f.now)) > 0,
 		SyncStopped:        findSyncStop(f.view, o, f.now) != nil,
 		GoogleProblem:      f.view.GoogleProblems(o, f.now) != 0,
 		StoppedByPlan:      f.lacksSignIn(o.Record().Plan) && o.HasEnabledConnection(),
 	}
+}
+
+func (f *failureFinder) hasFailingCredential(o *state.Organization) bool {
+	return hasRecentSyncFailure(o, f.since) && slices.ContainsFunc(newCredentialHealth(f.view, o, f.since, f.now).listWorking(),
+		func(c api.ScimCredential) bool { return c.Status == "failing" })
 }
 
 func (f *failureFinder) lacksSignIn(plan string) bool {
@@ -56,7 +61,8 @@ var urgencyLevels = []urgencyLevel{
 	{
 		func(f api.Failures) bool { return f.CredentialRejected || f.GoogleProblem },
 		func(f *failureFinder, s state.Summary) bool {
-			return s.SyncContact.IsRejected() || s.GoogleSync != nil && s.GoogleSync.Problems(f.now) != 0
+			hasRejection := f.now < s.SyncContact.LastRejected+directory.RetiredCredentialTTL
+			return hasRejection || (s.GoogleSync != nil && s.GoogleSync.Problems(f.now) != 0)
 		},
 	},
 	{

@@ -50,11 +50,12 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 	}
 	since, now := s.healthPeriod()
 	return api.Health{
-		RejectedCredentials: findRejectedCredentials(view, o, now),
-		GoogleProblems:      collections.Map(view.GoogleProblems(o, now).List(), directory.GoogleProblem.String),
-		SyncStoppedSince:    findSyncStop(view, o, now),
-		FailingConnections:  findFailingConnections(o, since),
-		SyncFailing:         isSyncFailing(o, since),
+		RejectedCredentials:  findRejectedCredentials(view, o, now),
+		UnhealthyCredentials: newCredentialHealth(view, o, since, now).listUnhealthy(),
+		GoogleProblems:       collections.Map(view.GoogleProblems(o, now).List(), directory.GoogleProblem.String),
+		SyncStoppedSince:     findSyncStop(view, o, now),
+		FailingConnections:   findFailingConnections(o, since),
+		SyncFailing:          isSyncFailing(o, since),
 		SyncFailures: collections.Map(findUnresolvedSyncFailures(o, since), func(row *directory.SyncRow) api.SyncRow {
 			return toAPISyncRow(row, o)
 		}),

@@ -88,6 +88,8 @@ func (s *Service) organizationOperations() []api.Handler {
 		api.Bind(do.ListScimTokens, ledger.WithOrganization(s.Ledger, s.listSCIMTokens)),
 		api.Bind(do.RevokeScimToken, s.revokeSCIMToken),
 		api.Bind(do.CreateScimClient, s.createSCIMClient),
+		api.Bind(do.ListScimCredentials, s.listSCIMCredentials),
+		api.Bind(do.RetireScimCredential, s.retireSCIMCredential),
 		api.Bind(do.ListScimClients, ledger.WithOrganization(s.Ledger, s.listSCIMClients)),
 		api.Bind(do.GetScimClient, ledger.WithOrganization(s.Ledger, s.getSCIMClient)),
 		api.Bind(do.DeleteScimClient, s.deleteSCIMClient),

@@ -32,6 +32,7 @@ var operationsByAuthority = map[api.Authority]string{
 		getGoogleSync updateGoogleSync deleteGoogleSync listGoogleGroups listGoogleFindings runGoogleSync approveGooglePlan readmitGoogleUser
 		getBrand createMachineClient listMachineClients revokeMachineClient listMachineAPIs
 		requestDirectorySync withdrawDirectorySync activateDirectorySync updateOrganization createScimToken listScimTokens revokeScimToken
+		listScimCredentials retireScimCredential
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient
 		rotateScimClientSecret finishScimClientRotation putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog

@@ -67,7 +67,7 @@ func (s *Service) createSCIMClient(ctx context.Context, call api.Call, in api.Ne
 		return api.CreatedScimClient{}, err
 	}
 	client.Created, client.SecretExpires = result.Created, secret.Expires
-	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: text}, nil
+	return api.CreatedScimClient{ScimClient: s.toAPISCIMClient(o, client), Secret: text, Warnings: warnAboutSharedDirectory(o, 0)}, nil
 }
 
 func (s *Service) mintSCIMSecret(in api.NewScimSecret) (api.Secret, directory.SCIMSecret, error) {

@@ -10,14 +10,19 @@ import (
 	"domicile/internal/api"
 )
 
-// findRejectedCredentials returns the retired credentials that were sent after the last valid request, most recent first.
+// reportsRejections reports whether a valid credential would be of any use to an identity provider that sends a former one.
+func reportsRejections(view *state.View, o *state.Organization) bool {
+	_, readsGoogle := o.GoogleSync()
+	return !readsGoogle && view.Settings().AcceptsSCIMTokens(o.Record())
+}
+
+// findRejectedCredentials returns the retired credentials that are reported as still being sent, most recent first.
 func findRejectedCredentials(view *state.View, o *state.Organization, now directory.Time) (rejected []api.RejectedCredential) {
-	if _, readsGoogle := o.GoogleSync(); readsGoogle || !view.Settings().AcceptsSCIMTokens(o.Record()) {
+	if !reportsRejections(view, o) {
 		return nil
 	}
-	lastRequest := o.SyncContact().LastRequest
 	for c := range o.RetiredCredentials() {
-		if c.LastRejected > lastRequest && now < c.Expires() {
+		if o.IsReported(c) && now < c.Expires() {
 			rejected = append(rejected, api.RejectedCredential{
 				ID: c.ID, Kind: c.Kind.String(), Name: c.Name, Hint: c.Hint, Reason: c.End.String(),
 				Retired: c.Retired.UTC(), LastRejected: c.LastRejected.UTC(),

@@ -118,6 +118,7 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 	}
 	if directory.IsProviderActor(row.Actor) {
 		out.Principal = o.Record().PrincipalName()
+		out.Credential = o.CredentialName(o.CredentialID(row.Actor))
 	}
 	if user, ok := o.User(row.ID); ok && out.Name == "" {
 		out.Name = user.UserName
@@ -133,27 +134,43 @@ var transitionNames = map[directory.SyncTransition]string{
 	directory.SyncConvertedToSCIM: "converted_to_scim", directory.SyncConvertedToManual: "converted_to_manual",
 }
 
-// toNamedSyncRow is like toAPISyncRow, but adds the display names of the user and the actor.
+// toNamedSyncRow is like toAPISyncRow, but adds the display names of the user, the members and the actor.
 func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.SyncRow) api.SyncRow {
 	out := toAPISyncRow(row, o)
 	if user := o.UserIncludingDeleted(row.ID); user != nil {
 		out.DisplayName = user.DisplayName
 	}
+	out.Added, out.Removed = toAPISyncMembers(o, row.Added), toAPISyncMembers(o, row.Removed)
 	if directory.IsProviderActor(row.Actor) && row.Actor != directory.GoogleActor {
-		out.ActorName = findProviderName(o)
+		out.ActorName = nameSender(o, out.Credential)
 	} else if _, id, ok := strings.Cut(row.Actor, ":"); ok {
 		_, out.ActorName = lookupKindAndName(view, o, id)
 	}
 	return out
 }
 
-// toSyncRowWithDocument is like toNamedSyncRow, but adds the Document field.
+// toSyncRowWithDocument is like toNamedSyncRow, but adds the Document and Mentions fields.
 func toSyncRowWithDocument(view *state.View, o *state.Organization, row *directory.SyncRow) api.SyncRow {
 	out := toNamedSyncRow(view, o, row)
 	if document := json.RawMessage(row.Document); json.Valid(document) {
 		out.Document = document
 	}
+	if row.Resource == "Group" && out.Added == nil && out.Removed == nil {
+		out.Mentions = findRequestMentions(o, row)
+	}
 	return out
+}
+
+// nameSender returns the name of whoever sent a SCIM request, given the name of its credential, which is empty if it is unknown.
+func nameSender(o *state.Organization, credential string) string {
+	switch principal := o.Record().PrincipalName(); {
+	case credential == "":
+		return findProviderName(o)
+	case principal == directory.DefaultPrincipal, principal == credential:
+		return credential
+	default:
+		return principal + " · " + credential
+	}
 }
 
 // findProviderName returns the name of the identity provider that sends SCIM requests, or "" if it is unknown. SCIM

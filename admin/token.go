@@ -81,6 +81,7 @@ func (s *Service) createSCIMToken(ctx context.Context, call api.Call, in api.New
 		Token:     api.Secret(plaintext),
 		SCIMBase:  s.scimBaseURL(o.Record()),
 		Revoked:   replacedIDs,
+		Warnings:  warnAboutSharedDirectory(o, len(replacedIDs)),
 	}, nil
 }
 

@@ -48,7 +48,7 @@ func (req *Request) newAuditRow(row api.AuditRow) auditRow {
 	actor := newActorView(row.Actor)
 	if _, id, _ := strings.Cut(row.Actor, ":"); actor.Kind == "key" && known[id].Name == admin.DefaultSetupLinkName {
 		actor = actorView{Kind: directory.ActorSetupLink}
-	} else if actor.Kind != "provider" && known[id].URL != "" {
+	} else if row.Actor != directory.GoogleActor && known[id].URL != "" {
 		actor = actorView{Name: known[id].Name, URL: known[id].URL}
 	}
 	subject, details := splitAuditDetail(&row, known)
@@ -106,7 +106,7 @@ func splitAuditDetail(row *api.AuditRow, known map[string]auditPhrase) (subject 
 
 // kindsWithID lists the kinds of events whose subject is an ID, which means nothing to a reader once the resource is gone.
 var kindsWithID = []string{
-	"application", "connection", "group", "key", "machine_client", "request", "role", "team", "token", "webhook",
+	"application", "client", "connection", "group", "key", "machine_client", "request", "role", "team", "token", "webhook",
 }
 
 // findRecordedName returns the name of a resource from the values in an entry, or "" if they do not include it.

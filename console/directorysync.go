@@ -18,6 +18,7 @@ var directorySyncPages = []Page{
 			"revoke-token":    revokeSCIMToken,
 			"create-client":   createSCIMClient,
 			"delete-client":   deleteSCIMClient,
+			"retire":          retireSCIMCredential,
 			"approve-client":  approveSCIMClient,
 			"rotate-secret":   rotateSCIMSecret,
 			"finish-rotation": finishSCIMRotation,
@@ -51,8 +52,9 @@ type directorySyncData struct {
 
 	Tokens           []api.ScimToken
 	Clients          []api.ScimClient
-	LastUsed         *time.Time    // time at which any SCIM token was last used; nil if the identity provider has not connected yet
-	Provider         *idp.Provider // the identity provider used for sign-in; nil if there is none yet
+	Credentials      []credentialRow // the health of the tokens and clients, including former ones
+	LastUsed         *time.Time      // time at which any SCIM token was last used; nil if the identity provider has not connected yet
+	Provider         *idp.Provider   // the identity provider used for sign-in; nil if there is none yet
 	Guides           []idp.Provider
 	Failures         int              // number of recent failures that are unresolved; 0 if the caller may not read the logs
 	Stops            []*attentionItem // why requests no longer arrive; empty if the caller may not read the logs
@@ -72,6 +74,14 @@ func (d directorySyncData) PrefersGoogle() bool {
 // ReplacesTokens reports whether a new token replaces all others.
 func (d directorySyncData) ReplacesTokens() bool { return d.TokenMode == "single" }
 
+// HasCredentials reports whether a new OAuth client would share the directory with another credential.
+func (d directorySyncData) HasCredentials() bool { return len(d.Tokens)+len(d.Clients) > 0 }
+
+// KeepsCredentials is like HasCredentials for a new token.
+func (d directorySyncData) KeepsCredentials() bool {
+	return len(d.Clients) > 0 || (len(d.Tokens) > 0 && !d.ReplacesTokens())
+}
+
 // Advice returns what to do about a client's secrets, or nil.
 func (directorySyncData) Advice(client api.ScimClient) *secretAdvice { return adviseOnSecrets(client) }
 
@@ -82,6 +92,9 @@ func showDirectorySync(req *Request) (any, error) {
 	}
 	if err == nil {
 		data.LastUsed, err = req.Console.FindLastSyncRequest(req, req.NewCall())
+	}
+	if err == nil {
+		data.Credentials, err = loadCredentialRows(req)
 	}
 	var health api.Health
 	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
@@ -157,7 +170,8 @@ func findSignInProvider(req *Request) (*idp.Provider, error) {
 type createdCredentials struct {
 	Title        string
 	Values       []Value
-	RevokedCount int // number of older tokens that were revoked
+	RevokedCount int  // number of older tokens that were revoked
+	IsShared     bool // the organization has another credential
 }
 
 // Value is labeled text, such as a URL for the user to copy. Name is the label, which is either a translatable string
@@ -194,6 +208,7 @@ func createAndShowSCIMToken(req *Request) (Result, error) {
 		Title:        "Your new token",
 		Values:       []Value{{base, token.SCIMBase}, {name, string(token.Token)}},
 		RevokedCount: len(token.Revoked),
+		IsShared:     len(token.Warnings) > 0,
 	}}, nil
 }
 
@@ -218,7 +233,7 @@ func createSCIMClient(req *Request) (Result, error) {
 		values = append(values, Value{"Authorization URL", client.AuthorizeURL})
 	}
 	return Result{
-		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values},
+		Created: true, File: "new-credentials", Data: createdCredentials{Title: "Your new client", Values: values, IsShared: len(client.Warnings) > 0},
 	}, nil
 }
 

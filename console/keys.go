@@ -107,8 +107,9 @@ type keyList struct {
 	Machines *machineClientList // nil if the page has no section for machine clients
 
 	// Owners often look for SCIM tokens on this page, so an organization's page manages them too.
-	Tokens      []api.ScimToken
-	SCIMEnabled bool
+	Tokens           []api.ScimToken
+	SCIMEnabled      bool
+	KeepsCredentials bool // a new token would share the directory with another credential
 }
 
 func showOrganizationKeys(req *Request) (any, error) {
@@ -129,9 +130,14 @@ func showOrganizationKeys(req *Request) (any, error) {
 		return nil, err
 	}
 	tokens, err := runOp(req, api.Do.ListScimTokens, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	clients, err := runOp(req, api.Do.ListScimClients, api.None{})
+	sync := directorySyncData{Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients}
 	return keyList{
 		Keys: keys, Subjects: permissionSubjects[:organizationSubjectCount], Links: &links, Machines: machines,
-		Tokens: tokens.Tokens, SCIMEnabled: organization.SCIM == directory.SCIMActive.String(),
+		Tokens: tokens.Tokens, SCIMEnabled: organization.SCIM == directory.SCIMActive.String(), KeepsCredentials: sync.KeepsCredentials(),
 	}, err
 }
 

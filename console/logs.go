@@ -131,6 +131,9 @@ func (req *Request) newSyncLogRow(row api.SyncRow) syncLogRow {
 	if row.Transition != "" && slices.Equal(row.Changes, []string{"active"}) { // the sentence says so
 		row.Changes = nil
 	}
+	if row.Added != nil || row.Removed != nil { // the sentence names them
+		row.Changes = slices.DeleteFunc(slices.Clone(row.Changes), func(name string) bool { return name == "members" })
+	}
 	return syncLogRow{row, req.describeSyncRow(&row, actor, ""), req.URL("/sync-log/" + row.ID)}
 }
 
@@ -144,6 +147,7 @@ func showSyncLog(req *Request) (any, error) {
 // syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
+	Members        []memberList
 	Document       string             // indented JSON
 	Curl           string             // curl command that repeats the request; empty if the request body is unknown
 	DryRun         *api.ScimRehearsal // result of replaying the request as a dry run; nil unless requested
@@ -180,6 +184,7 @@ func showSyncRow(req *Request) (any, error) {
 		Document:      indentJSON(row.Document),
 		Curl:          buildCurlCommand(row, organization.SCIMBase),
 		UserToConvert: req.findUserToConvert(&row),
+		Members:       req.listMembers(&row),
 	}, err
 }
 

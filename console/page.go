@@ -220,7 +220,7 @@ func (req *Request) nextPageURL(path string, page api.NextPage) string {
 	return req.URL(path) + "?" + query.Encode()
 }
 
-// actorView is an actor as shown on a page. A user has a name and a link. Other actors have only a kind.
+// actorView is an actor as shown on a page. A user has a name and a link, and a SCIM credential a name. Other actors have only a kind.
 type actorView struct{ Name, URL, Kind string }
 
 // lookupActor returns the actorView for an actor. It caches the result, so that each name is looked up only once.
@@ -234,6 +234,9 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 		if user, err := runOp(req, api.Do.GetUser, api.None{}, id); err == nil {
 			view = actorView{Name: req.Language.FormatUserName(cmp.Or(user.DisplayName, user.UserName)), URL: req.URL("/people/" + id)}
 		}
+	}
+	if view.Kind == "provider" && view.Name == "" {
+		view.Name = req.lookupCredentialName(actor)
 	}
 	cache[actor] = view
 	return view

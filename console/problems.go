@@ -65,6 +65,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		l.checkGroupClaim(&connections[i])
 	}
 	l.checkSyncStop(&health)
+	l.checkCredentials(&health)
 	l.checkSync(organization, &health)
 	if organization != nil && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
 		err = l.checkLockout(organization)

@@ -144,7 +144,7 @@ func findSyncStatus(organization *api.Organization, gaps planGaps, health *api.H
 		return statusStopped
 	case organization.SCIMPaused:
 		return statusPaused
-	case health.SyncFailing:
+	case health.SyncFailing, slices.ContainsFunc(health.UnhealthyCredentials, func(c api.ScimCredential) bool { return c.Status == "failing" }):
 		return statusFailing
 	case !hasRequests:
 		return statusWaiting

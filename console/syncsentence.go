@@ -86,6 +86,9 @@ func (req *Request) describeSyncRow(row *api.SyncRow, actor actorView, subjectUR
 	if row.Name == directory.Erased {
 		subject = sentencePart{Text: req.Language.Text("a former user")}
 	}
+	if s := req.describeMemberChange(row, req.describeActor(actor), subject); s != nil {
+		return s
+	}
 	sentences := syncSentences
 	if subject == (sentencePart{}) {
 		sentences = syncSentencesWithoutSubject

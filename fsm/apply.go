@@ -40,6 +40,8 @@ type txn struct {
 
 	signInUser *directory.User // user whose invitation, credentials or linked account is being changed
 
+	addedMembers, removedMembers directory.SyncMembers // how the command changed a group, for the sync log
+
 	deactivatedUser bool // the command deactivated or deleted an active user
 }
 
@@ -84,6 +86,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindPutLegacy:               orgHandler(putLegacy),
 	command.KindTouchTokens:             typedHandler(touchTokens),
 	command.KindRecordRejections:        typedHandler(recordRejections),
+	command.KindMarkCredentialRetired:   orgHandler(markCredentialRetired),
 	command.KindPutBrand:                orgHandler(putBrand),
 	command.KindPutSchema:               orgHandler(putSchema),
 	command.KindDeleteSchema:            orgHandler(deleteSchema),

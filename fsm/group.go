@@ -39,7 +39,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 		}
 	}
 	tx.dropStagedChange(o, change.staged)
-	tx.subject = groupSyncSubject(group)
+	tx.subject, tx.addedMembers = groupSyncSubject(group), directory.NewSyncMembers(change.add)
 	return tx.resultForChange(tx.now), nil
 }
 
@@ -120,11 +120,14 @@ func (tx *txn) changeMembers(
 		}
 	}
 	tx.recordMembershipLoss(o, group, removed)
-	changed := len(removed) > 0
+	added := make([]directory.Number, 0, len(change.add))
 	for _, member := range change.add {
-		changed = tx.addMember(o, group, member) || changed
+		if tx.addMember(o, group, member) {
+			added = append(added, member)
+		}
 	}
-	return changed
+	tx.addedMembers, tx.removedMembers = directory.NewSyncMembers(added), directory.NewSyncMembers(removed)
+	return len(added)+len(removed) > 0
 }
 
 // addMember adds a member to a group and reports whether the membership is new. It first deletes the member's inactive

@@ -56,7 +56,7 @@ type modelIdentity struct {
 // their own tests.
 var notModeled = map[command.Kind]bool{
 	command.KindPutSettings: true, command.KindPutSchema: true, command.KindDeleteSchema: true,
-	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true,
+	command.KindCreateSCIMClient: true, command.KindDeleteSCIMClient: true, command.KindMarkCredentialRetired: true,
 	command.KindCreateToken: true, command.KindRevokeToken: true, command.KindTouchTokens: true, command.KindRecordRejections: true,
 	command.KindPutConnectionRequest: true, command.KindStepConnectionRequest: true, command.KindDeleteConnectionRequest: true,
 	command.KindPutDomain: true, command.KindCheckDomain: true, command.KindDeleteDomain: true,

@@ -22,6 +22,8 @@ func (gen *generator) randomProvisioningCommand(org directory.OrganizationID) co
 		return gen.randomCreateTokenCommand(org)
 	case n < 13:
 		return &command.RevokeToken{ID: gen.randomTokenID()}
+	case n == 13 && gen.view.Level() >= command.Level25 && gen.IntN(3) == 0:
+		return &command.MarkCredentialRetired{ID: string(gen.randomTokenID())}
 	case n == 14 && gen.view.Level() >= command.Level18:
 		return gen.randomRecordRejectionsCommand(org)
 	case n < 15:

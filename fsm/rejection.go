@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -30,14 +32,47 @@ func recordRetiredCredentialUse(tx *txn, o *state.Organization, credential direc
 	if !ok || at <= old.LastRejected || !tx.state.Settings().AcceptsSCIMTokens(o.Record()) {
 		return
 	}
-	if old.LastRejected == 0 {
+	next, contact := *old, o.SyncContact()
+	next.LastRejected, contact.LastRejected = at, max(at, contact.LastRejected)
+	isEmailDue := old.LastRejected == 0 && !old.IsMarked
+	if old.Created != 0 {
+		isEmailDue = !old.IsEmailed && o.IsReported(&next)
+		next.IsEmailed = old.IsEmailed || isEmailDue
+	}
+	if isEmailDue {
 		tx.enqueueMessage(directory.Message{
 			Kind: directory.MessageRetiredCredential, Organization: old.Organization, Subject: directory.LabelToken(old.Name, old.Hint),
 			Detail: old.Kind.String(),
 		})
 	}
-	next, contact := *old, o.SyncContact()
-	next.LastRejected, contact.LastRejected = at, max(at, contact.LastRejected)
 	state.RetiredCredentials.Put(o, &next)
 	tx.state.PutSyncContact(o, contact)
+}
+
+func markCredentialRetired(tx *txn, o *state.Organization, cmd *command.MarkCredentialRetired) (command.Result, *directory.Error) {
+	records := slices.DeleteFunc(slices.Collect(o.RetiredCredentials()), func(c *directory.RetiredCredential) bool {
+		return c.ID != cmd.ID && c.OwnerID() != cmd.ID
+	})
+	if len(records) == 0 {
+		if o.CredentialName(cmd.ID) != "" {
+			return command.Result{}, directory.Errorf(directory.KindConflict, "",
+				"the credential still works; revoke or delete it before you mark it as retired")
+		}
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "SCIM credential %q not found", cmd.ID)
+	}
+	var result command.Result
+	for _, old := range records {
+		if !old.IsMarked {
+			next := *old
+			next.IsMarked = true
+			state.RetiredCredentials.Put(o, &next)
+			result = tx.resultForChange(old.Created)
+		}
+	}
+	if c := records[0]; c.Kind == directory.CredentialBearerToken {
+		tx.audit("token.retired", c.ID, c.Name)
+	} else {
+		tx.audit("client.retired", c.OwnerID(), c.Name)
+	}
+	return result, nil
 }

@@ -228,6 +228,9 @@ var replays = []replay{
 		"replace_user_5", "block_user", "confirm_user_2", "hold_sign_in", "remind_holds", "decline_hold", "allow_account", "link_account",
 		"allow_takeover", "note_new_ids", "record_refusals_3",
 	}},
+	{"replay_25_credentials", false, []string{
+		"raise_level_25", "create_organization", "create_client", "create_token", "touch_tokens", "delete_client", "mark_credential_retired",
+	}},
 	{"replay_25_google", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "select_google_2",
 		"begin_google_run_4", "answer_google_question", "begin_google_run_5", "report_google_run_2",

@@ -32,8 +32,17 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 	}
 	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
 	state.SCIMClients.Put(o, client)
-	tx.audit("client.created", string(s.ID), "")
+	tx.auditSCIMClient("client.created", client)
 	return tx.resultForChange(tx.now), nil
+}
+
+// auditSCIMClient records the client's name, because the audit log outlives the client.
+func (tx *txn) auditSCIMClient(event string, client *directory.SCIMClient) {
+	name := ""
+	if tx.state.Level() >= command.Level25 {
+		name = client.Name
+	}
+	tx.audit(event, string(client.ID), name)
 }
 
 func findSCIMClient(o *state.Organization, id directory.SCIMClientID) (*directory.SCIMClient, *directory.Error) {
@@ -50,7 +59,7 @@ func deleteSCIMClient(tx *txn, o *state.Organization, s *command.DeleteSCIMClien
 		return command.Result{}, refusal
 	}
 	tx.state.RetireSCIMClient(o, client)
-	tx.audit("client.deleted", string(s.ID), "")
+	tx.auditSCIMClient("client.deleted", client)
 	return tx.resultForChange(client.Created), nil
 }
 
@@ -75,7 +84,7 @@ func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecre
 	}
 	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
 	state.SCIMClients.Put(o, next)
-	tx.audit("client.secret_created", string(s.ID), "")
+	tx.auditSCIMClient("client.secret_created", client)
 	return tx.resultForChange(client.Created), nil
 }
 
@@ -91,7 +100,7 @@ func finishSCIMRotation(tx *txn, o *state.Organization, s *command.FinishSCIMRot
 	next := *client
 	next.Previous, next.Version = directory.SCIMSecret{}, tx.seq
 	state.SCIMClients.Put(o, &next)
-	tx.audit("client.secret_revoked", string(s.ID), "")
+	tx.auditSCIMClient("client.secret_revoked", client)
 	return tx.resultForChange(client.Created), nil
 }
 

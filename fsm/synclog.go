@@ -41,6 +41,9 @@ func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 		SyncNote: *note,
 	}.Truncate()
 	row.Document = tx.subject.document
+	if tx.state.Level() >= command.Level25 {
+		row.Added, row.Removed = tx.addedMembers, tx.removedMembers
+	}
 	tx.appendSyncRow(row)
 }
 

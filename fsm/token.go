@@ -157,7 +157,10 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	}
 	token, ok := o.Token(use.ID)
 	at := min(use.At, tx.now)
-	if !ok || at <= token.LastUsed {
+	if !ok {
+		return touchRetiredToken(tx, o, use.ID, at)
+	}
+	if at <= token.LastUsed {
 		return false
 	}
 	if o, ok = tx.state.WritableOrganization(use.Organization); !ok {
@@ -166,7 +169,41 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	next := *token
 	next.LastUsed = at
 	next.LastIP = strings.Clone(use.IP) // avoid keeping the whole batch's buffer alive
+	contact := o.SyncContact().WithRequest(at)
+	if tx.state.Level() >= command.Level25 {
+		before := token.Contact()
+		if client, ok := o.SCIMClient(token.Client); ok {
+			before = client.Contact()
+			touchSCIMClient(o, client, at)
+		} else {
+			next.Days = before.WithRequest(at).Days
+		}
+		if before.LastRequest == 0 {
+			contact.NewestFirstUse = max(at, contact.NewestFirstUse)
+		}
+	}
 	state.Tokens.Put(o, &next)
-	tx.state.PutSyncContact(o, o.SyncContact().WithRequest(at))
+	tx.state.PutSyncContact(o, contact)
 	return true
+}
+
+func touchSCIMClient(o *state.Organization, client *directory.SCIMClient, at directory.Time) {
+	next, contact := *client, client.Contact().WithRequest(at)
+	next.LastUsed, next.Days = contact.LastRequest, contact.Days
+	state.SCIMClients.Put(o, &next)
+}
+
+// touchRetiredToken records a use that a node had buffered when the token was revoked. That use may be the only evidence that the
+// token was used beside another one.
+func touchRetiredToken(tx *txn, o *state.Organization, id directory.TokenID, at directory.Time) bool {
+	old, ok := o.RetiredCredentialByID(string(id))
+	if !ok || old.Created == 0 || at <= old.LastUsed {
+		return false
+	}
+	if o, ok = tx.state.WritableOrganization(old.Organization); ok {
+		next := *old
+		next.LastUsed = at
+		state.RetiredCredentials.Put(o, &next)
+	}
+	return ok
 }

@@ -159,7 +159,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 	_, hasBody := op["requestBody"]
 	isAction := slices.ContainsFunc([]string{
 		"/transfer", "/verify", "/approvals", "{user}/restore", "/replay",
-		"/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "/reseal", "/backups",
+		"/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "{credential}/retire", "/reseal", "/backups",
 		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test",
 		"/console-links", "/directory-sync/withdraw", "/directory-sync/activate", "/saml-key", "/google-sync/run",
 		"{user}/block", "{user}/unblock", "/time/repair",

@@ -26,6 +26,7 @@ type Caller struct {
 type Actor struct {
 	Organization directory.OrganizationID
 	Token        directory.TokenID
+	OAuthClient  directory.SCIMClientID // the client that holds Token; empty for a bearer token
 	Profile      directory.SCIMProfile
 	RequestID    string
 	Client       string // product name from the User-Agent header
@@ -134,6 +135,7 @@ func (e *Engine) lookupActor(
 	}
 	actor, err := e.newActor(o)
 	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().SCIMRateLimit(), view.Level()
+	actor.OAuthClient = token.Client
 	actor.isAwaited = token.LastUsed == 0 || o.SyncContact().IsRejected()
 	return actor, cmp.Or(unavailable, err)
 }

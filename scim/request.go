@@ -105,8 +105,13 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	return view{r.BaseURL(r.Organization), t, o}, err
 }
 
-// actorName returns the actor's name as recorded in the ledger.
-func (r *request) actorName() string { return "token:" + string(r.Token) }
+// actorName returns the actor's name as recorded in the ledger. An access token lasts only an hour, so its client is named instead.
+func (r *request) actorName() string {
+	if r.OAuthClient != "" {
+		return "client:" + string(r.OAuthClient)
+	}
+	return "token:" + string(r.Token)
+}
 
 // propose proposes a write together with its sync log note.
 func (r *request) propose(ctx context.Context, p command.Payload) (command.Result, error) {

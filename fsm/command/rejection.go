@@ -14,7 +14,7 @@ type Rejection struct {
 }
 
 // RecordRejections records up to MaxTokenUses rejections. They can belong to any organization, so the command itself has none.
-// The first rejection of a retired credential causes an email. Other rejections are at most counted.
+// The first reported rejection of a retired credential causes an email. Other rejections are at most counted.
 type RecordRejections struct{ Rejections []Rejection }
 
 func (*RecordRejections) Kind() Kind { return KindRecordRejections }
@@ -26,3 +26,10 @@ func (cmd *RecordRejections) fields(f wire.Fields) {
 		wire.Uint(f, &r.Count)
 	})
 }
+
+// MarkCredentialRetired ends the reports about a former bearer token, or about the former secrets and refresh tokens of an OAuth
+// client. It revokes nothing, and fails with KindConflict if nothing of the credential has ended.
+type MarkCredentialRetired struct{ ID string }
+
+func (*MarkCredentialRetired) Kind() Kind               { return KindMarkCredentialRetired }
+func (cmd *MarkCredentialRetired) fields(f wire.Fields) { wire.Text(f, &cmd.ID) }

@@ -31,7 +31,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,
 	command.KindCreateMachineClient,
 	command.KindNoteRecovery,
-	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections,
+	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections, command.KindMarkCredentialRetired,
 	command.KindConnectGoogle, command.KindDisconnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
 	command.KindBeginGoogleRun, command.KindReportGoogleRun,
 	command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,

@@ -48,6 +48,7 @@ var level25Samples = []command.Payload{
 		Release: command.Release{User: "holder", Version: 7, To: sampleProfile("dan.lee@acme.example", "", true)},
 	},
 	&command.AllowTakeover{},
+	&command.MarkCredentialRetired{ID: "client-1"},
 	&command.NoteNewIDs{Client: directory.Client{Connection: "google", Issuer: directory.GoogleIssuer, ClientID: "client"}},
 	&command.OpenSession{ID: "session", User: "hire", Connection: "google", Subject: "1001", Rule: directory.RuleKnownAccount},
 	&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive", Rule: directory.RuleHeld}}},

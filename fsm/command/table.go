@@ -213,6 +213,8 @@ var table = [...]kindInfo{
 
 	KindRepairTime:   {"repair_time", wire.Level25, alwaysRevokes, newPayload[RepairTime]},
 	KindNoteTimeJump: {"note_time_jump", wire.Level25, neverRevokes, newPayload[NoteTimeJump]},
+
+	KindMarkCredentialRetired: {"mark_credential_retired", wire.Level25, neverRevokes, newPayload[MarkCredentialRetired]},
 }
 
 // AllKinds returns all known kinds.

@@ -1,5 +1,7 @@
 package directory
 
+import "cmp"
+
 // CredentialKind is the type of a RetiredCredential. The values are stored and must not be renumbered.
 type CredentialKind uint8
 
@@ -48,6 +50,32 @@ type RetiredCredential struct {
 	End          CredentialEnd
 	Retired      Time
 	LastRejected Time // 0 if no request has been sent with it
+
+	Created   Time         // 0 if the credential ended below level 25
+	LastUsed  Time         // the last valid request; for a secret or a refresh token, that of its client
+	Client    SCIMClientID // the client of a secret or a refresh token
+	IsEmailed bool
+	IsMarked  bool // an owner has marked the credential as retired
+}
+
+// RotationGrace is how long an identity provider may still send a credential after another has taken its place.
+const RotationGrace = 15 * 60 * Time(1_000_000)
+
+// OwnerID returns the ID under which owners know the credential: that of its OAuth client, if it has one.
+func (c *RetiredCredential) OwnerID() string { return cmp.Or(string(c.Client), c.ID) }
+
+// IsReported reports whether the requests that still use the credential mean that an identity provider has stopped syncing.
+// clientUsed is the last valid request of the credential's OAuth client, or 0 if there is no such client.
+func (c *RetiredCredential) IsReported(contact SyncContact, clientUsed Time) bool {
+	switch {
+	case c.IsMarked, c.LastRejected <= clientUsed:
+		return false
+	case c.Created == 0: // Nothing is known about its use, so any valid request may be its identity provider's.
+		return c.LastRejected > contact.LastRequest
+	case contact.HasSuccessor(max(c.Created, c.LastUsed)):
+		return c.LastRejected > max(c.Retired, contact.NewestFirstUse)+RotationGrace
+	}
+	return true
 }
 
 // Expires returns the time at which the ledger forgets the credential.

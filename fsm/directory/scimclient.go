@@ -28,6 +28,14 @@ type SCIMClient struct {
 	SecretExpires Time       // 0 if the secret never expires
 	Reminded      Time       // time of the last reminder about the expiry of either secret
 	Previous      SCIMSecret // the secret that a rotation in progress replaces
+
+	LastUsed Time   // the last SCIM request with one of its access tokens; it outlives them
+	Days     uint32 // see SyncContact.Days
+}
+
+// Contact summarizes the requests with the client's access tokens.
+func (scimclient *SCIMClient) Contact() SyncContact {
+	return SyncContact{LastRequest: scimclient.LastUsed, Days: scimclient.Days}
 }
 
 // SCIMSecret is a secret of a SCIMClient. The zero value stands for none.

@@ -109,6 +109,8 @@ type SyncRow struct {
 	SyncNote
 	// Document is the stored resource. For a failed request, it is the redacted request body instead.
 	Document string
+
+	Added, Removed SyncMembers // the changes to a group's members; only the ledger sets them
 }
 
 // Failed reports whether the row records a failed request.

@@ -45,7 +45,11 @@ type Token struct {
 	Expires      Time   // 0 means never
 	LastUsed     Time   // 0 if never used; may be out of date, because it is updated in batches
 	LastIP       string // IP address that the token was last used from
+	Days         uint32 // see SyncContact.Days; counted only for a bearer token
 }
+
+// Contact summarizes the requests with a bearer token.
+func (t *Token) Contact() SyncContact { return SyncContact{LastRequest: t.LastUsed, Days: t.Days} }
 
 // Expired reports whether the token has expired as of the given time.
 func (t *Token) Expired(now Time) bool { return t.Expires != 0 && now >= t.Expires }

@@ -31,7 +31,18 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.TextList(f, &row.Changes)
 	wire.TextList(f, &row.Quirks)
 	wire.Text(f, &row.Document)
-	f.Later(wire.Level3, func(f wire.Fields) { wire.TextList(f, &row.Ignored) })
+	f.Later(wire.Level3, func(f wire.Fields) {
+		wire.TextList(f, &row.Ignored)
+		f.Later(wire.Level25, func(f wire.Fields) {
+			syncMembers(f, &row.Added)
+			syncMembers(f, &row.Removed)
+		})
+	})
+}
+
+func syncMembers(f wire.Fields, m *directory.SyncMembers) {
+	wire.Uint(f, &m.Count)
+	wire.DeltaList(f, &m.First)
 }
 
 func SignIn(f wire.Fields, row *directory.SignIn) {

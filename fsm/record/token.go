@@ -17,6 +17,7 @@ func Token(f wire.Fields, t *directory.Token) {
 	wire.Text(f, &t.Client)
 	wire.Int(f, &t.LastUsed)
 	wire.Text(f, &t.LastIP)
+	f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &t.Days) })
 }
 
 func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
@@ -31,6 +32,10 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 		wire.Int(f, &scimclient.SecretExpires)
 		wire.Int(f, &scimclient.Reminded)
 		SCIMSecret(f, &scimclient.Previous)
+		f.Later(wire.Level25, func(f wire.Fields) {
+			wire.Int(f, &scimclient.LastUsed)
+			wire.Uint(f, &scimclient.Days)
+		})
 	})
 }
 
@@ -81,6 +86,13 @@ func RetiredCredential(f wire.Fields, c *directory.RetiredCredential) {
 	wire.Uint(f, &c.End)
 	wire.Int(f, &c.Retired)
 	wire.Int(f, &c.LastRejected)
+	f.Later(wire.Level25, func(f wire.Fields) {
+		wire.Int(f, &c.Created)
+		wire.Int(f, &c.LastUsed)
+		wire.Text(f, &c.Client)
+		f.Bool(&c.IsEmailed)
+		f.Bool(&c.IsMarked)
+	})
 }
 
 func SyncContact(f wire.Fields, c *directory.SyncContact) {
@@ -89,4 +101,5 @@ func SyncContact(f wire.Fields, c *directory.SyncContact) {
 	wire.Int(f, &c.LastRejected)
 	wire.Int(f, &c.AwaitedSince)
 	wire.Uint(f, &c.RejectedRequests)
+	f.Later(wire.Level25, func(f wire.Fields) { wire.Int(f, &c.NewestFirstUse) })
 }

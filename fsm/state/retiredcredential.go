@@ -47,15 +47,30 @@ func (o *Organization) RetiredCredentials() iter.Seq[*directory.RetiredCredentia
 	return RetiredCredentials.all(o)
 }
 
+// IsReported reports whether owners are told about the requests that still use a retired credential.
+func (o *Organization) IsReported(c *directory.RetiredCredential) bool {
+	return c.IsReported(o.SyncContact(), o.lastUseOfClient(c.Client))
+}
+
+func (o *Organization) lastUseOfClient(id directory.SCIMClientID) directory.Time {
+	if client, ok := o.SCIMClient(id); ok {
+		return client.LastUsed
+	}
+	return 0
+}
+
 // RetireToken deletes a token, and remembers it unless it is an access token.
 func (s *State) RetireToken(o *Organization, t *directory.Token, end directory.CredentialEnd) {
 	Tokens.Delete(o, t)
-	retired := directory.RetiredCredential{Hash: t.Hash, ID: string(t.ID), Name: t.Name, Hint: t.Hint, End: end}
+	retired := directory.RetiredCredential{
+		Hash: t.Hash, ID: string(t.ID), Name: t.Name, Hint: t.Hint, End: end, Created: t.Created, LastUsed: t.LastUsed,
+	}
 	switch t.Kind {
 	case directory.TokenAccess:
 		return
 	case directory.TokenRefresh:
 		retired.Kind, retired.Hint = directory.CredentialRefreshToken, "" // Its owners know only the client's name.
+		retired.Client, retired.LastUsed = t.Client, o.lastUseOfClient(t.Client)
 	}
 	s.retireCredential(o, retired)
 }
@@ -78,6 +93,7 @@ func (s *State) RetireSCIMSecret(o *Organization, client *directory.SCIMClient, 
 	if _, exists := o.RetiredCredential(hash); !exists || s.level < wire.Level19 {
 		s.retireCredential(o, directory.RetiredCredential{
 			Hash: hash, Kind: directory.CredentialClientSecret, ID: string(client.ID), Name: client.Name, End: end,
+			Created: client.Created, LastUsed: client.LastUsed, Client: client.ID,
 		})
 	}
 }
@@ -98,6 +114,9 @@ func (o *Organization) ClientWithExpiredSecret(hash directory.Hash, now director
 func (s *State) retireCredential(o *Organization, c directory.RetiredCredential) {
 	if s.level < wire.Level18 {
 		return
+	}
+	if s.level < wire.Level25 {
+		c.Created, c.LastUsed, c.Client = 0, 0, ""
 	}
 	o.ForgetRetiredCredential(c.Hash)
 	var oldest *directory.RetiredCredential

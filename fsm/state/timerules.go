@@ -58,12 +58,14 @@ var timeRules = map[byte]timeRule{
 	frameDomain: editRecords(Domains, func(r *timeRepairer, d *directory.Domain) bool {
 		return r.clamp(&d.Created, &d.Verified, &d.Checked, &d.Missing)
 	}),
-	frameSCIMClient: editRecords(SCIMClients, func(r *timeRepairer, c *directory.SCIMClient) bool { return r.clamp(&c.Created, &c.Reminded) }),
+	frameSCIMClient: editRecords(SCIMClients, func(r *timeRepairer, c *directory.SCIMClient) bool {
+		return r.clamp(&c.Created, &c.Reminded, &c.LastUsed)
+	}),
 	frameRetiredCredential: editRecords(RetiredCredentials, func(r *timeRepairer, c *directory.RetiredCredential) bool {
-		return r.clamp(&c.Retired, &c.LastRejected)
+		return r.clamp(&c.Retired, &c.LastRejected, &c.Created, &c.LastUsed)
 	}),
 	frameSyncContact: editRecords(syncContacts, func(r *timeRepairer, c *directory.SyncContact) bool {
-		return r.clamp(&c.LastRequest, &c.LastRejected, &c.AwaitedSince)
+		return r.clamp(&c.LastRequest, &c.LastRejected, &c.AwaitedSince, &c.NewestFirstUse)
 	}),
 	frameSyncRow:       inOrganization(func(r *timeRepairer, o *Organization) { r.clamp(&o.sync.counts.NotifiedAt) }),
 	frameActivityStart: editRecords(activityStart, func(r *timeRepairer, at *directory.Time) bool { return r.clamp(at) }),

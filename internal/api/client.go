@@ -48,7 +48,8 @@ type ScimClient struct {
 // CreatedScimClient is a client with its new secret. No other response includes the secret.
 type CreatedScimClient struct {
 	ScimClient
-	Secret Secret `json:"client_secret" doc:"The client secret. It is returned only once."`
+	Secret   Secret   `json:"client_secret" doc:"The client secret. It is returned only once."`
+	Warnings []string `json:"warnings,omitempty" label:"warning" doc:"Set if the organization has another SCIM credential, because each credential controls all of its users and groups."`
 }
 
 // ScimClients is a list of SCIM clients.

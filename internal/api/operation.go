@@ -35,42 +35,43 @@ import (
 //   - refuses: the error statuses that the operation can return, besides the standard ones.
 //   - after-move: the operation also works for an organization that has moved away.
 type Operations struct {
-	RegionOperations        `chapter:"Region"`
-	ApplicationOperations   `chapter:"Applications"`
-	APIOperations           `chapter:"APIs"`
-	RoleOperations          `chapter:"Roles"`
-	OrganizationOperations  `chapter:"Organizations"`
-	BrandOperations         `chapter:"Organizations"`
-	OverviewOperations      `chapter:"Overview"`
-	KeyOperations           `chapter:"Keys"`
-	MachineClientOperations `chapter:"Machine clients"`
-	TokenOperations         `chapter:"SCIM tokens"`
-	ClientOperations        `chapter:"SCIM clients"`
-	SchemaOperations        `chapter:"SCIM schemas"`
-	SyncLogOperations       `chapter:"Sync log"`
-	EventOperations         `chapter:"Events"`
-	WebhookOperations       `chapter:"Webhooks"`
-	AuditOperations         `chapter:"Audit"`
-	ResidencyOperations     `chapter:"Residency"`
-	UserOperations          `chapter:"Users"`
-	AttributeOperations     `chapter:"Attributes"`
-	ReferenceOperations     `chapter:"Reference ids"`
-	AccessOperations        `chapter:"Access"`
-	LossOperations          `chapter:"Losses"`
-	RecoveryOperations      `chapter:"Recovery"`
-	MoveOperations          `chapter:"Moves"`
-	ImportOperations        `chapter:"Imports"`
-	TeamOperations          `chapter:"Teams"`
-	SessionOperations       `chapter:"Sessions"`
-	LinkOperations          `chapter:"Links"`
-	HoldOperations          `chapter:"Held sign-ins"`
-	ConnectionOperations    `chapter:"Connections"`
-	SAMLOperations          `chapter:"Connections"`
-	RequestOperations       `chapter:"Connection requests"`
-	DirectorySyncOperations `chapter:"Directory sync"`
-	GoogleSyncOperations    `chapter:"Directory sync"`
-	DomainOperations        `chapter:"Domains"`
-	OwnOperations           `chapter:"Session"`
+	RegionOperations         `chapter:"Region"`
+	ApplicationOperations    `chapter:"Applications"`
+	APIOperations            `chapter:"APIs"`
+	RoleOperations           `chapter:"Roles"`
+	OrganizationOperations   `chapter:"Organizations"`
+	BrandOperations          `chapter:"Organizations"`
+	OverviewOperations       `chapter:"Overview"`
+	KeyOperations            `chapter:"Keys"`
+	MachineClientOperations  `chapter:"Machine clients"`
+	TokenOperations          `chapter:"SCIM tokens"`
+	ClientOperations         `chapter:"SCIM clients"`
+	ScimCredentialOperations `chapter:"SCIM credentials"`
+	SchemaOperations         `chapter:"SCIM schemas"`
+	SyncLogOperations        `chapter:"Sync log"`
+	EventOperations          `chapter:"Events"`
+	WebhookOperations        `chapter:"Webhooks"`
+	AuditOperations          `chapter:"Audit"`
+	ResidencyOperations      `chapter:"Residency"`
+	UserOperations           `chapter:"Users"`
+	AttributeOperations      `chapter:"Attributes"`
+	ReferenceOperations      `chapter:"Reference ids"`
+	AccessOperations         `chapter:"Access"`
+	LossOperations           `chapter:"Losses"`
+	RecoveryOperations       `chapter:"Recovery"`
+	MoveOperations           `chapter:"Moves"`
+	ImportOperations         `chapter:"Imports"`
+	TeamOperations           `chapter:"Teams"`
+	SessionOperations        `chapter:"Sessions"`
+	LinkOperations           `chapter:"Links"`
+	HoldOperations           `chapter:"Held sign-ins"`
+	ConnectionOperations     `chapter:"Connections"`
+	SAMLOperations           `chapter:"Connections"`
+	RequestOperations        `chapter:"Connection requests"`
+	DirectorySyncOperations  `chapter:"Directory sync"`
+	GoogleSyncOperations     `chapter:"Directory sync"`
+	DomainOperations         `chapter:"Domains"`
+	OwnOperations            `chapter:"Session"`
 
 	Region struct { // region-wide variants of organization-level operations
 		EventOperations   `chapter:"Events"`

@@ -28,7 +28,7 @@ type SyncRow struct {
 	ResourceID  string          `json:"resource_id,omitempty"`
 	Name        string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
 	DisplayName string          `json:"display_name,omitempty" label:"-" sheet:"-" doc:"The user's current display name. Present only while the user exists or can be restored."`
-	ActorName   string          `json:"actor_name,omitempty" label:"-" sheet:"-" doc:"The name of the user, API key or identity provider that made the request, if it is known."`
+	ActorName   string          `json:"actor_name,omitempty" label:"-" sheet:"-" doc:"The name of the user, API key or SCIM credential that made the request, if it is known. If the organization has set scim_principal, that name precedes the credential's."`
 	Transition  string          `json:"transition,omitempty" sheet:"-" is:"enum=deactivated|reactivated|converted_to_scim|converted_to_manual" doc:"How the request changed the user's status or source, if it did."`
 	Outcome     string          `json:"outcome" is:"enum=ok|failed|noop" doc:"The result of the request. The value is \"ok\" if the request made a change, \"failed\" if it failed, or \"noop\" if there was nothing to change."`
 	Status      int             `json:"status,omitempty" doc:"The HTTP status of a failed request."`
@@ -41,6 +41,16 @@ type SyncRow struct {
 	Quirks      []string        `json:"courtesies"`
 	Ignored     []string        `json:"left_out,omitempty" doc:"The attributes and group members in the request that were ignored because they do not exist."`
 	Document    json.RawMessage `json:"document,omitempty" sheet:"-" doc:"The stored resource, or the redacted body of a failed request. Omitted from lists, unless they are requested with \"documents\"."`
+	Added       *SyncMembers    `json:"members_added,omitempty" label:"-" sheet:"-" doc:"The members that the request added to a group."`
+	Removed     *SyncMembers    `json:"members_removed,omitempty" label:"-" sheet:"-" doc:"The members that the request removed from a group."`
+	Mentions    []Mention       `json:"mentions,omitempty" label:"-" sheet:"-" doc:"The users and groups whose IDs appear in a request about a group, if the entry has no members_added or members_removed. Returned together with document."`
+	Credential  string          `json:"credential,omitempty" doc:"The name of the SCIM token or OAuth client that made the request, if it is known."`
+}
+
+// SyncMembers describes the members that one request added to a group, or removed from it.
+type SyncMembers struct {
+	Count   int       `json:"count" doc:"The number of members."`
+	Members []Mention `json:"members" doc:"Up to 100 of them, with their current names. Erased users and deleted groups are left out."`
 }
 
 // SyncCounts holds summary statistics for the sync log.

@@ -34,6 +34,7 @@ type CreatedScimToken struct {
 	Token    Secret   `json:"token" doc:"The bearer token. It is returned only once."`
 	SCIMBase string   `json:"scim_base,omitempty" label:"scim base" none:"not available until SCIM is active" is:"format=uri" doc:"The SCIM base URL to configure in the identity provider. Set only while SCIM is active."`
 	Revoked  []string `json:"voided,omitempty" label:"voided" doc:"The IDs of the tokens that this token replaced. Older tokens are revoked if the organization's scim_token_mode is \"single\"."`
+	Warnings []string `json:"warnings,omitempty" label:"warning" doc:"Set if the organization has another SCIM credential, because each credential controls all of its users and groups."`
 }
 
 // ScimTokens is a list of SCIM tokens.

@@ -33,6 +33,8 @@ var skipped = map[string]string{
 	api.Do.GetActivity.ID: "returns only statistics about the logs",
 	api.Do.GetHealth.ID:   "the data can be derived from sign-ins.json and sync-log.json",
 
+	api.Do.ListScimCredentials.ID: "the credentials are in scim-tokens.json and scim-clients.json, and their ends in audit.json",
+
 	api.Do.GetUserActivity.ID:        "the entries are in the files of the logs",
 	api.Do.GetGroup.ID:               coveredByList,
 	api.Do.GetTeam.ID:                coveredByList,

@@ -33,6 +33,7 @@ var layouts = map[string][]string{
 		"console/layout.html", "console/parts.html", "console/overview-parts.html", "console/setup-parts.html",
 		"console/list-parts.html", "console/saml-parts.html", "languages.html", "brand.html",
 		"console/search-parts.html", "console/sort-parts.html", "console/google-parts.html",
+		"console/credential-parts.html",
 	},
 }
 

@@ -49,7 +49,12 @@ func (sc *stepContext) createSetupLink() *credential {
 // credentialSteps lists the steps that create, replace and revoke secrets.
 var credentialSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.createToken() }},
-	{2, func(sc *stepContext) { sc.runOperation(do.RevokeScimToken.Spec, nil, sc.pickResource("token").id()) }},
+	{2, func(sc *stepContext) {
+		id := sc.pickResource("token").id()
+		if sc.runOperation(do.RevokeScimToken.Spec, nil, id).isSuccess() && sc.level >= command.Level25 {
+			sc.runOperation(do.RetireScimCredential.Spec, nil, id)
+		}
+	}},
 	{2, func(sc *stepContext) {
 		sc.createKey(pick(sc, "people:write", "teams:write", "organizations:write", "keys:write"))
 	}},

@@ -9,13 +9,14 @@ import (
 func newDirectorySyncCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := newOrganizationResource(t)
-	return newCommandGroup("directory-sync", "Manage and review requests for directory sync (SCIM)", t,
+	return newCommandGroup("directory-sync", "Manage requests for directory sync (SCIM), and check its credentials", t,
 		newShowCommand(res, "request", do.RequestDirectorySync, ""),
 		newShowCommand(res, "withdraw", do.WithdrawDirectorySync, "Withdraw a directory sync request"),
 		newShowCommand(res, "return", do.ReturnDirectorySync,
 			"Return a directory sync request to its author with a note (operator only)"),
 		newShowCommand(res, "approve", do.ApproveDirectorySync, "Approve a directory sync request (operator only)"),
-		newShowCommand(res, "activate", do.ActivateDirectorySync, ""))
+		newShowCommand(res, "activate", do.ActivateDirectorySync, ""),
+		newSCIMCredentialsCommand(t), newRetireCredentialCommand(t))
 }
 
 func newReviewCommand(t *target) *cobra.Command {

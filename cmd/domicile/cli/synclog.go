@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 
 	"github.com/spf13/cobra"
 )
@@ -15,11 +17,12 @@ func newSyncLogCommand() *cobra.Command {
 	t := new(target)
 	res := resource[api.SyncRow]{
 		target: t, emptyText: "No entries.",
-		columns:   "AT at, METHOD method, RESOURCE resource, NAME name, OUTCOME outcome, WHAT, ID id",
-		firstRows: "id, at, principal, actor, client, method, resource, resource id, name, outcome, changes, courtesies",
+		columns:   "AT at, METHOD method, RESOURCE resource, NAME name, OUTCOME outcome, WHAT, ID id, CREDENTIAL credential",
+		firstRows: "id, at, principal, credential, actor, client, method, resource, resource id, name, outcome, changes, courtesies",
 		computed: map[string]func(*api.SyncRow) string{
-			"WHAT": func(r *api.SyncRow) string { return cmp.Or(r.Detail, orDash(strings.Join(r.Changes, ", "))) },
+			"WHAT": func(r *api.SyncRow) string { return cmp.Or(r.Detail, orDash(summarizeSyncChanges(r))) },
 		},
+		extraRows: func(r *api.SyncRow) [][]string { return syncMemberRows(r, directory.MaxSyncMembers) },
 	}
 	replay := resource[api.ScimRehearsal]{target: t, extraRows: dryRunRows}
 	list := newLogListCommand(res, api.Do.ListSyncLog, "List the sync log, newest first")
@@ -28,6 +31,36 @@ func newSyncLogCommand() *cobra.Command {
 		newShowCommand(res, "get", api.Do.GetSyncRow, "Show a log entry, including its SCIM document"),
 		newShowCommand(replay, "replay", api.Do.ReplaySyncRow,
 			"Show what a logged request would do now, without changing anything"), newSCIMDryRunCommand(replay))
+}
+
+// summarizeSyncChanges returns the changed attributes of an entry, followed by a few of the members that it added and removed.
+func summarizeSyncChanges(r *api.SyncRow) string {
+	const maxNames = 3
+	var parts []string
+	if len(r.Changes) > 0 {
+		parts = append(parts, strings.Join(r.Changes, ", "))
+	}
+	for _, row := range syncMemberRows(r, maxNames) {
+		parts = append(parts, strings.Join(row, " "))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// syncMemberRows returns a table row for the added members and one for the removed ones, each with up to limit names.
+func syncMemberRows(r *api.SyncRow, limit int) (rows [][]string) {
+	add := func(label string, m *api.SyncMembers) {
+		if m == nil {
+			return
+		}
+		names := collections.Map(m.Members[:min(len(m.Members), limit)], func(member api.Mention) string { return member.Name })
+		if rest := m.Count - len(names); rest > 0 {
+			names = append(names, fmt.Sprintf("%d not listed", rest))
+		}
+		rows = append(rows, []string{label, strings.Join(names, ", ")})
+	}
+	add("added", r.Added)
+	add("removed", r.Removed)
+	return rows
 }
 
 func newSCIMDryRunCommand(res resource[api.ScimRehearsal]) *cobra.Command {

@@ -166,13 +166,13 @@ func TestUserPage_explainsWhyUserCannotSignIn(t *testing.T) {
 	putSCIMGroup(f, "Finance", nina)
 	page := "/people/" + nina
 	regiontest.WantMainText(t, f.OpenPage(page), "The last attempt to sign in was rejected", "nina@acme.example could not sign in",
-		"from the group Finance", "Groups Finance", "Not signed in anywhere.", "Entra ID created Nina Berg", "!other@")
+		"from the group Finance", "Groups Finance", "Not signed in anywhere.", "Entra ID · x created Nina Berg", "!other@")
 
 	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", "Nina Berg", false))
 	for i := range 12 { // later changes push the deactivation out of the recent history
 		f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", fmt.Sprint("Nina ", i), false))
 	}
-	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Entra ID deactivated Nina 11 (", "!created Nina")
+	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Entra ID · x deactivated Nina 11 (", "!created Nina")
 
 	_, administrator := signInAdministrator(f)
 	regiontest.WantMainText(t, openPageAs(f, administrator, page), "The user is deactivated.", "Groups Finance", "!Entra ID",
@@ -286,13 +286,13 @@ func TestLogs_sayWhoDidWhatToWhom(t *testing.T) {
 		"admin@acme.example switched Nina {actor} %d to manual management", "admin@acme.example converted Nina {actor} %d to SCIM",
 	}
 	regiontest.WantMainText(t, f.OpenPage("/sync-log?user=nina"), append(conversions,
-		"Entra ID deactivated Nina {actor} %d Successful", "Entra ID reactivated Nina {actor} %d Successful")...)
+		"Entra ID · x deactivated Nina {actor} %d Successful", "Entra ID · x reactivated Nina {actor} %d Successful")...)
 	regiontest.WantMainText(t, f.OpenPage("/audit"), append(conversions, "The operator invited admin@acme.example")...)
 	regiontest.WantMainText(t, f.OpenPage("/sign-ins"), "admin@acme.example signed in with a passkey or code")
 	german := env.Do(regiontest.AdminRequest{
 		Method: "GET", Path: "/console/acme/sync-log?user=nina", Session: f.Owner, Language: "de",
 	})
-	regiontest.WantMainText(t, german, "Entra ID hat Nina {actor} %d deaktiviert")
+	regiontest.WantMainText(t, german, "Entra ID · x hat Nina {actor} %d deaktiviert")
 	log := env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sync-log?user=nina"}).Body
 	if !strings.Contains(log, `"transition":"deactivated"`) || strings.Count(log, `"changes":["active"]`) != 2 {
 		t.Errorf("the API returns\n%s", log)

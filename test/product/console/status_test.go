@@ -60,10 +60,11 @@ func TestSyncStatus_isTheSameOnOverviewAndItsPage(t *testing.T) {
 	wantSyncStatus(t, f, "Paused")
 	updateOrganization(f, `{"scim_paused":false}`)
 	f.ProvisionUser("sam")
+	listUsersWith(f, token, http.StatusOK) // Otherwise, the token that provisioned Sam would have taken this one's place.
 	f.Env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: f.Path + "/scim-tokens/" + id})
 	listUsersWith(f, token, http.StatusUnauthorized)
 	wantSyncStatus(t, f, "Stopped")
-	regiontest.WantTexts(t, f.OpenPage("/directory-sync").Body, "has stopped", "!chip good")
+	regiontest.WantTexts(t, f.OpenPage("/directory-sync").Body, "has stopped", `!chip good" id="status"`)
 	regiontest.WantMainText(t, statusCard(f, "/directory-sync"), "!None recorded")
 	updateOrganization(f, `{"scim":"off"}`)
 	regiontest.WantMainText(t, statusCard(f, "/directory-sync"), "Not set up")

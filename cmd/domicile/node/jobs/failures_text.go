@@ -57,8 +57,11 @@ func (c emailComposer) formatFailureLine(o *state.Organization, row *directory.S
 	if user, ok := o.User(row.ID); ok && row.Status == http.StatusNotFound && user.Source != directory.SourceSCIM {
 		advice = "If the identity provider should manage this user, open the request in the sync log, and choose “Convert to SCIM”."
 	}
-	return c.FormatTime(fromLedgerTime(row.At)) + " · " + c.describeRequest(row) + ": " +
-		strings.TrimSuffix(detail, ".") + ". " + c.Text(advice)
+	origin := c.FormatTime(fromLedgerTime(row.At))
+	if credential := o.CredentialName(o.CredentialID(row.Actor)); credential != "" {
+		origin += " · " + credential
+	}
+	return origin + " · " + c.describeRequest(row) + ": " + strings.TrimSuffix(detail, ".") + ". " + c.Text(advice)
 }
 
 // formatFailedDeactivations returns the paragraphs that list failed deactivations.

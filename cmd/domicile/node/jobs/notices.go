@@ -157,7 +157,7 @@ var notices = [...]notice{
 		page:    directorySyncPage,
 		subject: "A directory sync request for {organization} used an old credential",
 		summary: "We rejected a request that used the SCIM token “{subject}”, which was revoked, was replaced or has expired. Until your identity provider has a valid token, users who leave keep their access.",
-		advice:  "Paste a valid token into your identity provider. If it already has one, someone else still uses the old token. We report each token only once.",
+		advice:  "Paste a valid token into your identity provider. If it already has one, someone else still uses the old token. If that is expected, mark the token as retired. We report each token only once.",
 	}, {
 		kind: directory.MessageRetiredCredential, to: rootOrOperatorRecipients, page: directorySyncPage,
 		subject: "A directory sync request for {organization} used an old credential",

@@ -1,0 +1,72 @@
+package console
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/internal/api"
+)
+
+// credentialStatuses maps the values of api.ScimCredential.Status to their chips.
+var credentialStatuses = map[string]status{
+	"unused":   {Label: "Not used yet"},
+	"active":   {Label: "Working", Tone: "good"},
+	"failing":  {Label: "Failing", Tone: "bad"},
+	"silent":   {Label: "Silent", Tone: "warn"},
+	"rejected": {Label: "Rejected, but still sent", Tone: "bad"},
+	"ended":    {Label: "Ended"},
+	"retired":  {Label: "Retired"},
+}
+
+// credentialRow is a row in the table of the credentials' health.
+type credentialRow struct {
+	api.ScimCredential
+	Chip status
+}
+
+// CanRetire reports whether there is something to mark as retired.
+func (c credentialRow) CanRetire() bool { return c.Status == "rejected" || c.Status == "ended" }
+
+// loadCredentialRows returns nothing for a sole credential without a problem, because the rest of the page describes it.
+func loadCredentialRows(req *Request) (rows []credentialRow, err error) {
+	list, err := runOp(req, api.Do.ListScimCredentials, api.None{})
+	for _, c := range list.Credentials {
+		rows = append(rows, credentialRow{c, credentialStatuses[c.Status]})
+	}
+	if len(rows) == 1 && !rows[0].CanRetire() && rows[0].Ended == nil {
+		return nil, err
+	}
+	return rows, err
+}
+
+var retireSCIMCredential = withConfirmation(confirmPrompt{
+	Title: "Mark “%s” as retired?", Button: "Mark as retired",
+	Text: "Requests that still use it are rejected without a warning. Do this only if no user depends on the identity provider that sends them, because users who leave would keep their access.",
+}, newButtonAction(api.Do.RetireScimCredential, Result{Text: "The credential was marked as retired."}, "id"))
+
+// lookupCredentialName returns the name of an identity provider's credential, or "" if it is unknown or the caller may not read it.
+func (req *Request) lookupCredentialName(actor string) string {
+	_, id, _ := strings.Cut(actor, ":")
+	list, err := runOp(req, api.Do.ListScimCredentials, api.None{})
+	if i := slices.IndexFunc(list.Credentials, func(c api.ScimCredential) bool { return c.ID == id }); err == nil && i >= 0 {
+		return list.Credentials[i].Name
+	}
+	return ""
+}
+
+// checkCredentials adds the credentials whose problem the requests of another would hide. If the whole sync has the same problem,
+// it has an item already.
+func (l *attentionList) checkCredentials(health *api.Health) {
+	req := l.req
+	for _, c := range health.UnhealthyCredentials {
+		switch {
+		case c.Status == "failing" && !health.SyncFailing:
+			l.add(urgent, "Directory sync through “%s” is failing: its latest requests were all rejected.", c.Name).
+				link("View the log", req.URL("/sync-log?outcome=failed"))
+		case c.Status == "silent" && health.SyncStoppedSince == nil:
+			item := l.add(warning, "Directory sync through “%s” has stopped: it has sent no request since %s.", c.Name, l.formatDate(*c.LastUsed))
+			item.link("Open directory sync", req.URL("/directory-sync")).DismissKey = req.dismissKey("silent " + c.ID + c.LastUsed.String())
+			item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.")
+		}
+	}
+}
