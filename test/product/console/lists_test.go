@@ -158,6 +158,7 @@ func TestTeamList_filtersBySourceAndDeletesInBulk(t *testing.T) {
 func TestUserPage_explainsWhyUserCannotSignIn(t *testing.T) {
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "scim_principal": {"Entra ID"}})
+	f.Params["bearer"] = "Bearer " + newSCIMSender(f, "Live").token
 	f.Propose(&command.RecordRefusals{Rows: []directory.SignIn{
 		{Method: directory.SignInProvider, Reason: "not_provisioned", Email: "nina@acme.example"},
 		{Method: directory.SignInLocal, Reason: "code_wrong", Email: "other@acme.example"},
@@ -166,13 +167,13 @@ func TestUserPage_explainsWhyUserCannotSignIn(t *testing.T) {
 	putSCIMGroup(f, "Finance", nina)
 	page := "/people/" + nina
 	regiontest.WantMainText(t, f.OpenPage(page), "The last attempt to sign in was rejected", "nina@acme.example could not sign in",
-		"from the group Finance", "Groups Finance", "Not signed in anywhere.", "Entra ID · x created Nina Berg", "!other@")
+		"from the group Finance", "Groups Finance", "Not signed in anywhere.", "Entra ID · Live created Nina Berg", "!other@")
 
 	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", "Nina Berg", false))
 	for i := range 12 { // later changes push the deactivation out of the recent history
 		f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", fmt.Sprint("Nina ", i), false))
 	}
-	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Entra ID · x deactivated Nina 11 (", "!created Nina")
+	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Entra ID · Live deactivated Nina 11 (", "!created Nina")
 
 	_, administrator := signInAdministrator(f)
 	regiontest.WantMainText(t, openPageAs(f, administrator, page), "The user is deactivated.", "Groups Finance", "!Entra ID",
@@ -271,6 +272,7 @@ func TestLogs_sayWhoDidWhatToWhom(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f := env.NewOrgFixture("acme")
 	f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "scim_principal": {"Entra ID"}})
+	f.Params["bearer"] = "Bearer " + newSCIMSender(f, "Live").token
 	nina := provisionNamedUser(f, "nina", "Nina {actor} %d")
 	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina", "Nina {actor} %d", false))
 	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina", "Nina {actor} %d", true))
@@ -286,13 +288,13 @@ func TestLogs_sayWhoDidWhatToWhom(t *testing.T) {
 		"admin@acme.example switched Nina {actor} %d to manual management", "admin@acme.example converted Nina {actor} %d to SCIM",
 	}
 	regiontest.WantMainText(t, f.OpenPage("/sync-log?user=nina"), append(conversions,
-		"Entra ID · x deactivated Nina {actor} %d Successful", "Entra ID · x reactivated Nina {actor} %d Successful")...)
+		"Entra ID · Live deactivated Nina {actor} %d Successful", "Entra ID · Live reactivated Nina {actor} %d Successful")...)
 	regiontest.WantMainText(t, f.OpenPage("/audit"), append(conversions, "The operator invited admin@acme.example")...)
 	regiontest.WantMainText(t, f.OpenPage("/sign-ins"), "admin@acme.example signed in with a passkey or code")
 	german := env.Do(regiontest.AdminRequest{
 		Method: "GET", Path: "/console/acme/sync-log?user=nina", Session: f.Owner, Language: "de",
 	})
-	regiontest.WantMainText(t, german, "Entra ID · x hat Nina {actor} %d deaktiviert")
+	regiontest.WantMainText(t, german, "Entra ID · Live hat Nina {actor} %d deaktiviert")
 	log := env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sync-log?user=nina"}).Body
 	if !strings.Contains(log, `"transition":"deactivated"`) || strings.Count(log, `"changes":["active"]`) != 2 {
 		t.Errorf("the API returns\n%s", log)
