@@ -68,6 +68,24 @@ func (s *Service) IsImportedUser(ctx context.Context, call api.Call) (bool, erro
 	return imported, nil
 }
 
+// HasSignInGroups reports whether sign-ins through the connection call.ID have created a group. The caller must be allowed to list
+// groups.
+func (s *Service) HasSignInGroups(ctx context.Context, call api.Call) (bool, error) {
+	if _, err := s.Authorize(api.Do.ListGroups.Spec, call); err != nil {
+		return false, err
+	}
+	o, err := s.Organization(ctx, call)
+	if err != nil {
+		return false, err
+	}
+	for group := range o.GroupsBySource(directory.SourceJIT, 0) {
+		if string(group.Connection) == call.ID {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
 // CountLegacyKeys returns the number of connections with a legacy key. The caller must be allowed to list the region's providers.
 func (s *Service) CountLegacyKeys(ctx context.Context, call api.Call) (int, error) {
 	if _, err := s.Authorize(api.Do.ListProviders.Spec, call); err != nil {

@@ -56,8 +56,8 @@ func TestConfigurableFields_surviveRoundTrip(t *testing.T) {
 	}
 	samlID := apitest.Run(t, h, api.Do.CreateConnection, apitest.AsOperator(id),
 		api.NewConnection{Registration: api.Registration{SAML: &saml}}).ID
-	// These fields exclude others in their sample. The tests of SAML sign-ins cover them.
-	exclusive := []string{"Protocol", "SAML", "Metadata", "MetadataURL", "_"}
+	// These fields exclude others in their sample, or are not stored. The tests of SAML sign-ins cover them.
+	exclusive := []string{"Protocol", "SAML", "Metadata", "MetadataURL", "KeepCertificates", "_"}
 	app.Organizations = []string{id}
 	application := apitest.Run(t, h, api.Do.CreateApplication, apitest.AsOperator(), api.NewApplication{ApplicationFields: app})
 	invoices := api.APIFields{

@@ -51,7 +51,7 @@ func (s *Service) listOrganizations(ctx context.Context, call api.Call, in api.O
 			out.Status = &api.OrganizationStatus{
 				Users: countUsers(o, 0), Providers: listProviderNames(o), LastSync: o.LastSyncRequestTime().UTCOrNil(),
 				Failures: failures.find(o), UnusedConnection: connection.HasUnused(o),
-				LegacyKey: connection.CountLegacyKeys(o.Connections()) > 0,
+				LegacyKey: connection.CountLegacyKeys(o.Connections()) > 0, CertificateExpires: findExpiringCertificate(o, failures.now),
 			}
 		}
 		return out
@@ -84,6 +84,9 @@ type organizationQuery struct {
 
 // mayMatch is the quick part of the filter, which needs only the summary.
 func (q *organizationQuery) mayMatch(s state.Summary) bool {
+	if q.Connection == "certificate_expiring" && !isCertificateExpiring(s.CertificateExpires, q.failures.now) {
+		return false
+	}
 	isMissing := func(word string) bool { return !strings.Contains(s.SearchText, word) }
 	return !slices.ContainsFunc(q.words, isMissing) && q.caller.CanAccess(string(s.ID)) && (!q.NeedsAttention || q.failures.mayFail(s))
 }
@@ -94,11 +97,19 @@ func (q *organizationQuery) matches(o *state.Organization) bool {
 }
 
 func (q *organizationQuery) matchesStatus(o *state.Organization) bool {
-	if q.Connection == "unused" && !connection.HasUnused(o) ||
-		q.Connection == "legacy_key" && connection.CountLegacyKeys(o.Connections()) == 0 {
-		return false
+	return q.matchesConnection(o) && (!q.NeedsAttention || q.failures.find(o).NeedsAttention())
+}
+
+func (q *organizationQuery) matchesConnection(o *state.Organization) bool {
+	switch q.Connection {
+	case "unused":
+		return connection.HasUnused(o)
+	case "legacy_key":
+		return connection.CountLegacyKeys(o.Connections()) > 0
+	case "certificate_expiring":
+		return findExpiringCertificate(o, q.failures.now) != nil
 	}
-	return !q.NeedsAttention || q.failures.find(o).NeedsAttention()
+	return true
 }
 
 // organizationMatches reports whether an organization matches the query, which must be case-folded. Either each word of

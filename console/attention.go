@@ -27,11 +27,18 @@ type attentionItem struct {
 	Commands   []attentionCommand
 	Action     string // label of the link to URL
 	URL        string
-	DismissKey string // empty if the item stays until the problem is fixed
+	Button     *attentionButton // shown instead of the link; the page must have its action
+	DismissKey string           // empty if the item stays until the problem is fixed
 }
 
 // attentionCommand is a command or setting that fixes a problem, after the sentence that introduces it.
 type attentionCommand struct{ Text, Code string }
+
+// attentionButton runs an action that asks for a confirmation. The label is English.
+type attentionButton struct {
+	Label, Action string
+	Field         Value
+}
 
 // IsUrgent reports whether something is broken now.
 func (i attentionItem) IsUrgent() bool { return i.Urgency == urgent }

@@ -105,6 +105,7 @@ func loadExistingConnectionForm(req *Request, id string, organization api.Organi
 	data.InitialValues.Set("connection", id)
 	addOfferedDomain(req, data.InitialValues)
 	completeInitialValues(data.InitialValues, data.Provider)
+	offerToKeepCertificates(data.InitialValues, connection.SAML, connection.SAMLCertificates)
 	if wanted := idp.ByID(req.ID); wanted.Protocol == req.Query.Get("protocol") && wanted.Protocol != data.Protocol {
 		data.SwitchGuides = idp.ForProtocol(wanted.Protocol)
 		err = data.useProvider(req, wanted, id)

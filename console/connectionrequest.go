@@ -17,6 +17,8 @@ type connectionRequestData struct {
 	IsNew bool // the request would create a connection rather than change one
 	// OffersDomain reports whether the form has a domain that is not saved yet; see paramAddDomain.
 	OffersDomain bool
+
+	activeCertificates []api.SAMLCertificate // of the connection that the request changes
 }
 
 // Editable reports whether the request may still be changed.
@@ -59,6 +61,7 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 		InitialValues: encodeForm(request), CanChangeGroups: canChangeGroups(req.Caller), HasLegacy: request.Legacy != nil,
 	}
 	completeInitialValues(form.InitialValues, form.Provider)
+	offerToKeepCertificates(form.InitialValues, request.SAML, request.SAMLCertificates)
 	if existing >= 0 && request.SecretExpires == nil {
 		c := &connections.Connections[existing]
 		keepsCertificate := request.ClientSecret == "not_needed" && c.AuthMethod == request.AuthMethod &&
@@ -69,6 +72,9 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 	}
 	form.InitialValues.Set("check_client", "true")
 	data := connectionRequestData{ConnectionRequest: request, Form: form, IsNew: existing < 0}
+	if !data.IsNew {
+		data.activeCertificates = connections.Connections[existing].SAMLCertificates
+	}
 	data.Form.RemovesLegacy = data.RemovesLegacy()
 	form.InitialValues.Set("domains", strings.Join(data.domainNames(), "\n"))
 	data.OffersDomain = addOfferedDomain(req, form.InitialValues)

@@ -133,15 +133,7 @@ func loadDirectorySync(req *Request) (data directorySyncData, err error) {
 	data = directorySyncData{
 		Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients, Guides: idp.All, RejectedRequests: tokens.RejectedRequests,
 	}
-	allTokens := slices.Clone(tokens.Tokens)
-	for _, client := range clients.Clients {
-		allTokens = append(allTokens, client.Tokens...)
-	}
-	for _, token := range allTokens {
-		if token.LastUsed != nil && (data.LastUsed == nil || token.LastUsed.After(*data.LastUsed)) {
-			data.LastUsed = token.LastUsed
-		}
-	}
+	data.LastUsed = findLastSCIMRequest(tokens.Tokens, clients.Clients)
 	if data.Google, err = findGoogleSync(req); err != nil {
 		return data, err
 	}
@@ -150,6 +142,20 @@ func loadDirectorySync(req *Request) (data directorySyncData, err error) {
 	}
 	data.Provider, err = findSignInProvider(req)
 	return data, err
+}
+
+// findLastSCIMRequest returns when one of the credentials was last used, or nil if none has been.
+func findLastSCIMRequest(tokens []api.ScimToken, clients []api.ScimClient) (last *time.Time) {
+	all := slices.Clone(tokens)
+	for _, client := range clients {
+		all = append(all, client.Tokens...)
+	}
+	for _, token := range all {
+		if token.LastUsed != nil && (last == nil || token.LastUsed.After(*last)) {
+			last = token.LastUsed
+		}
+	}
+	return last
 }
 
 // findSignInProvider returns the identity provider of the organization's first connection, or nil if there is no

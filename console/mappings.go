@@ -369,6 +369,16 @@ type mappingDraft struct {
 	Version uint64 `json:"version"`
 }
 
+// withKeptRoles returns the mappings to preview or apply. If the draft keeps the current teams, they include the current role
+// mappings, which would otherwise end with auto mode. The API's keep_teams keeps only the teams, as programs expect.
+func (d mappingDraft) withKeptRoles(current *api.AccessFields) api.AccessFields {
+	if d.KeepTeams {
+		kept := slices.DeleteFunc(slices.Clone(current.Auto.Roles), func(m api.GroupRole) bool { return m.GroupDeleted })
+		d.Manual.Roles = slices.Concat(d.Manual.Roles, kept)
+	}
+	return d.AccessFields
+}
+
 // readMappingDraft returns the draft mappings from a request. The draft comes from the hidden "draft" field, from the form's
 // other fields, or from an earlier version named in the query string. If the request has none of these, readMappingDraft
 // returns the active mappings.

@@ -14,7 +14,7 @@ var overviewPages = []Page{
 		File:     "overview",
 		Requires: api.Do.GetCounts,
 		Show:     showOverview,
-		Actions:  map[string]Action{"dismiss": dismissItem},
+		Actions:  map[string]Action{"dismiss": dismissItem, actionRemoveKept: removeKeptCertificates},
 	},
 }
 

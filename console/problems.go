@@ -62,6 +62,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 	for i := range connections {
 		l.checkConnection(&connections[i], health.FailingConnections)
 		l.checkCertificates(&connections[i])
+		l.checkKeptCertificates(&connections[i])
 		l.checkGroupClaim(&connections[i])
 	}
 	l.checkSyncStop(&health)

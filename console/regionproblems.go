@@ -19,7 +19,7 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 	if data.Backup != nil {
 		l.checkBackups(&data.Backup.LastBackup)
 	}
-	if err := cmp.Or(l.checkPlansAllowSignIn(), l.checkLegacyKeys()); err != nil {
+	if err := cmp.Or(l.checkPlansAllowSignIn(), l.checkLegacyKeys(), l.checkExpiringCertificates()); err != nil {
 		return nil, err
 	}
 	// The item about plans already covers the organizations that have no other failure.

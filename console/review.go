@@ -62,8 +62,9 @@ func showMappingReview(req *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	mappings := in.withKeptRoles(&current.AccessFields)
 	preview, err := runOp(req, api.Do.PreviewAccess, api.AccessTrial{
-		AccessFields: in.AccessFields,
+		AccessFields: mappings,
 		Conversion:   parseUserConversionForm(req),
 		ModeSwitch:   in.ModeSwitch,
 		Paging:       api.Paging{PageSize: 20, PageToken: req.Query.Get("page_token")},
@@ -85,7 +86,7 @@ func showMappingReview(req *Request) (any, error) {
 	case next != was:
 		data.LoweredDefaultRole = next
 	}
-	data.DroppedRoles = findDroppedRoleMappings(&current.AccessFields, &in.AccessFields)
+	data.DroppedRoles = findDroppedRoleMappings(&current.AccessFields, &mappings)
 	if digest := req.Form.Get("preview"); digest != "" && digest != preview.Digest {
 		data.Previous = &previousReviewCounts{req.Form.Get("gain"), req.Form.Get("lose")}
 	}
@@ -197,7 +198,7 @@ func applyMappings(req *Request) (Result, error) {
 		return Result{}, err
 	}
 	after, err := runOp(req, api.Do.PutAccess, api.AccessChange{
-		AccessFields: in.AccessFields,
+		AccessFields: in.withKeptRoles(&before.AccessFields),
 		Confirm:      req.Form.Get("confirm"),
 		Conversion:   parseUserConversionForm(req),
 		ModeSwitch:   in.ModeSwitch,

@@ -12,14 +12,7 @@ import (
 // This file holds the actions on the certificates of a SAML identity provider, and on our own key for the connection.
 
 // CertificatesExpire returns when the last of a SAML identity provider's certificates expires, or nil for OpenID Connect.
-func (c connectionDetails) CertificatesExpire() (last *time.Time) {
-	for _, certificate := range c.SAMLCertificates {
-		if last == nil || certificate.Expires.After(*last) {
-			last = &certificate.Expires
-		}
-	}
-	return last
-}
+func (c connectionDetails) CertificatesExpire() *time.Time { return lastExpiry(c.SAMLCertificates) }
 
 // CertificatesExpireSoon reports whether the last certificate expires soon, or has expired.
 func (c connectionDetails) CertificatesExpireSoon() bool { return expiresSoon(c.CertificatesExpire()) }
@@ -42,7 +35,7 @@ func (c connectionDetails) CertificateAdvice() string {
 	if c.SAML.MetadataURL != "" {
 		return "Create a new certificate at your identity provider. We read it from the metadata URL."
 	}
-	return "Create a new certificate at your identity provider, and update the certificates here before you activate it. Otherwise, no one can sign in."
+	return "Create a new certificate at your identity provider, and update the certificates here before you activate it. We keep the current one until your identity provider has switched."
 }
 
 func refreshSAMLMetadata(req *Request) (Result, error) {
@@ -66,8 +59,12 @@ func saveSAMLCertificates(req *Request) (Result, error) {
 }
 
 func updateSAMLMetadata(req *Request, update api.SAMLMetadataUpdate) (Result, error) {
-	_, err := runOp(req, api.Do.UpdateSAMLMetadata, update, req.Form.Get("connection"))
-	return Result{Text: "The certificates were updated. Run a test sign-in to check them."}, err
+	update.KeepCertificates = req.Form.Get("keep_certificates") != "false"
+	updated, err := runOp(req, api.Do.UpdateSAMLMetadata, update, req.Form.Get("connection"))
+	if err != nil {
+		return Result{}, err
+	}
+	return Result{Text: describeCertificateUpdate(update, updated)}, nil
 }
 
 var (

@@ -24,8 +24,9 @@ type setupState struct {
 	// The setup is about one connection. Until that exists, there may be a pending Request for it. At most one is set.
 	Connection *api.Connection
 	Request    *api.ConnectionRequest
-	Provider   *idp.Provider // never nil
-	Domains    []api.Domain  // the domains of the pending request if it lists any, and otherwise all
+	Provider   *idp.Provider    // never nil
+	Domains    []api.Domain     // the domains of the pending request if it lists any, and otherwise all
+	Additional *additionalSetup // nil for the organization's first connection
 
 	LastSCIMRequest  *time.Time
 	RejectedRequests int             // number of SCIM requests without a valid token
@@ -57,6 +58,7 @@ func loadSetupState(req *Request, requestID, providerID string) (*setupState, er
 		{api.Do.ListScimTokens, s.loadSCIM},
 		{api.Do.ListUsers, s.loadFirstUser},
 		{api.Do.GetAccess, s.loadAccess},
+		{api.Do.ListGroups, s.loadSignInGroups},
 	} {
 		if !part.requires.Allows(req.Caller) {
 			continue
@@ -78,13 +80,13 @@ func (s *setupState) loadOrganization(req *Request) (err error) {
 
 // loadConnection selects the connection or request that the setup is about. A request that no longer exists is ignored.
 func (s *setupState) loadConnection(req *Request, requestID string) error {
-	if requestID == "new" {
-		s.requestID = requestID
-		return nil
-	}
 	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return err
+	}
+	if requestID == "new" {
+		s.requestID, s.Additional = requestID, s.findAdditionalSetup(connections.Connections, nil)
+		return nil
 	}
 	requests, err := runOp(req, api.Do.ListConnectionRequests, api.None{})
 	if err != nil {
@@ -113,6 +115,7 @@ func (s *setupState) loadConnection(req *Request, requestID string) error {
 	case len(connections.Connections) > 0:
 		s.Connection = &connections.Connections[0]
 	}
+	s.Additional = s.findAdditionalSetup(connections.Connections, selected)
 	if s.HasCredentials() && !s.isProviderChosen {
 		s.Provider = providerForRegistration(s.Registration())
 	}
@@ -147,6 +150,9 @@ func (s *setupState) loadDomains(req *Request) (err error) {
 			return !slices.ContainsFunc(s.Request.Domains, func(r api.ConnectionRequestDomain) bool { return r.Name == d.Name })
 		})
 	}
+	if s.Additional != nil && s.Connection != nil && len(s.Connection.Domains) > 0 {
+		s.Domains = slices.DeleteFunc(s.Domains, func(d api.Domain) bool { return !slices.Contains(s.Connection.Domains, d.Name) })
+	}
 	return err
 }
 
@@ -154,6 +160,9 @@ func (s *setupState) loadSCIM(req *Request) error {
 	sync, err := loadDirectorySync(req)
 	if err != nil {
 		return err
+	}
+	if s.Additional != nil {
+		s.dropEarlierDirectory(&sync)
 	}
 	s.scimCredentials, s.LastSCIMRequest, s.RejectedRequests = len(sync.Tokens)+len(sync.Clients), sync.LastUsed, sync.RejectedRequests
 	s.Google, s.signsInWithGoogle = sync.Google, sync.GoogleSignIn.Exists
@@ -163,6 +172,9 @@ func (s *setupState) loadSCIM(req *Request) error {
 // loadFirstUser relies on the list's default order, in which provisioned users come first. A filter for them would scan all
 // users if there are none.
 func (s *setupState) loadFirstUser(req *Request) error {
+	if s.Additional != nil {
+		return nil // The user may have come from an earlier identity provider.
+	}
 	found, err := runOp(req, api.Do.ListUsers, api.UserQuery{Paging: api.Paging{PageSize: 1}})
 	s.FirstUser = findFirstMatch(found.Users, func(u api.User) bool { return u.Source == "scim" })
 	if s.FirstUser != nil {
@@ -224,6 +236,8 @@ func (s *setupState) hasPendingDomain() bool { return slices.ContainsFunc(s.Doma
 
 func (s *setupState) areDomainsVerified() bool {
 	switch {
+	case s.AwaitsDomainChoice():
+		return false
 	case s.ListsDomains():
 		return len(s.UnverifiedDomains()) == 0
 	case s.caller.ViaSetupLink && s.hasPendingDomain(): // the link may have been sent for this very domain
@@ -232,7 +246,9 @@ func (s *setupState) areDomainsVerified() bool {
 	return slices.ContainsFunc(s.Domains, func(d api.Domain) bool { return d.Belongs })
 }
 
-func (s *setupState) waitForDomains() string { return waitIf(s.hasPendingDomain(), waitsForDNS) }
+func (s *setupState) waitForDomains() string {
+	return waitIf(s.hasPendingDomain() && !s.AwaitsDomainChoice(), waitsForDNS)
+}
 
 func waitIf(condition bool, phrase string) string {
 	if condition {
@@ -275,6 +291,9 @@ func (s *setupState) usesSCIM() bool { return s.usesDirectorySync() && !s.UsesGo
 // usesDirectorySync reports false for an organization that has chosen just-in-time users instead. A setup link keeps its steps,
 // because whoever created it asked for them.
 func (s *setupState) usesDirectorySync() bool {
+	if s.LeavesDirectoryAlone() {
+		return false
+	}
 	// If the identity provider cannot provision, only a token shows that another tool is going to.
 	isOn := s.Organization.SCIM != "off" && (!s.Provider.Sync.Unavailable || s.scimCredentials > 0)
 	return s.caller.ViaSetupLink || isOn || s.IsSCIMPartOfRequest() || !s.HasCredentials() || !s.Registration().JustInTime
@@ -291,9 +310,9 @@ func (s *setupState) waitForSCIM() string {
 }
 
 // hasSynced reports whether a user has been provisioned. For a caller who may not read users, a request is enough.
-// The same applies after an import, because the identity provider may have no new user to send.
+// The same applies after an import, because the identity provider may have no new user to send, and to an additional connection.
 func (s *setupState) hasSynced() bool {
-	if s.IsImported || !api.Do.ListUsers.Allows(s.caller) {
+	if s.IsImported || s.Additional != nil || !api.Do.ListUsers.Allows(s.caller) {
 		return s.LastSCIMRequest != nil
 	}
 	return s.FirstUser != nil
@@ -313,7 +332,7 @@ func (s *setupState) receivesGroups() bool {
 
 // areGroupsMapped also accepts the default mappings once there are groups, because these give each group a team.
 func (s *setupState) areGroupsMapped() bool {
-	return !s.Access.OnHold && (s.Access.Version > 0 || s.hasGroups)
+	return !s.Access.OnHold && !s.lacksOwnGroups() && (s.Access.Version > 0 || s.hasGroups)
 }
 
 func (s *setupState) waitForGroups() string {

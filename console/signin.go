@@ -28,7 +28,7 @@ var signInPages = []Page{
 			"save-certificates": saveSAMLCertificates, "replace-key": replaceSAMLKey, "finish-key": finishSAMLKeyReplacement,
 			"test": testConnection, "disable": confirmDisableConnection, "disable-now": disableConnection,
 			"enable":      newButtonAction(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
-			"reset-links": resetLinks,
+			"reset-links": resetLinks, actionRemoveKept: removeKeptCertificates,
 		},
 		Tasks: []string{
 			"Renew a SAML certificate: certificates, metadata, expires, expired, rotate",

@@ -127,6 +127,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindAckMessages:             typedHandler(ackMessages),
 	command.KindRemindSecret:            orgHandler(queueSecretExpiryReminder),
 	command.KindRecordRefusals:          orgHandler(recordSignInRefusals),
+	command.KindNoteCertificateSwitch:   orgHandler(noteCertificateSwitch),
 	command.KindOfferAlgorithm:          orgHandler(recordOfferedAlgorithm),
 	command.KindPinAlgorithm:            orgHandler(pinAlgorithm),
 	command.KindPutRole:                 typedHandler(putRole),

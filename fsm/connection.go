@@ -124,6 +124,7 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 		if next.SecretExpires == old.SecretExpires {
 			next.Reminded = old.Reminded
 		}
+		next.HasSwitched = old.HasSwitched && old.SAML.HasSameCertificates(&next.SAML)
 		next.Algorithm, next.AlgorithmOffered = "", ""
 		if old.HasSameClient(next) {
 			next.Algorithm = old.Algorithm
@@ -202,6 +203,23 @@ func recordOfferedAlgorithm(tx *txn, o *state.Organization, a *command.OfferAlgo
 		tx.notifyConnectionChange(connection.ID, directory.DetailAlgorithmOffered)
 	}
 	result.Changed = true
+	return result, nil
+}
+
+// noteCertificateSwitch records whether the identity provider still signs with a kept certificate. The connection keeps its
+// version, because sign-ins are not affected.
+func noteCertificateSwitch(tx *txn, o *state.Organization, n *command.NoteCertificateSwitch) (command.Result, *directory.Error) {
+	connection, ok := o.Connection(n.Connection)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", n.Connection)
+	}
+	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
+	applies := connection.Version == n.ConnectionVersion && len(connection.SAML.KeptCertificates) > 0
+	if applies && connection.HasSwitched != n.HasSwitched {
+		next := *connection
+		next.HasSwitched, result.Changed = n.HasSwitched, true
+		tx.state.PutConnection(o, &next)
+	}
 	return result, nil
 }
 

@@ -62,7 +62,7 @@ var notModeled = map[command.Kind]bool{
 	command.KindPutDomain: true, command.KindCheckDomain: true, command.KindDeleteDomain: true,
 	command.KindPutProvider: true, command.KindTouchProviders: true, command.KindDropProviders: true, command.KindPutSigningKey: true,
 	command.KindOfferAlgorithm: true, command.KindPinAlgorithm: true, command.KindRemindSecret: true,
-	command.KindCountAttempt: true, command.KindNoteBackup: true,
+	command.KindCountAttempt: true, command.KindNoteBackup: true, command.KindNoteCertificateSwitch: true,
 }
 
 // modelRefusal is the model's equivalent of a directory.Error. Only the kind is compared.

@@ -231,6 +231,9 @@ var replays = []replay{
 	{"replay_25_credentials", false, []string{
 		"raise_level_25", "create_organization", "create_client", "create_token", "touch_tokens", "delete_client", "mark_credential_retired",
 	}},
+	{"replay_25_certificates", false, []string{
+		"raise_level_25", "create_organization", "put_connection_9", "note_certificate_switch", "put_request_10",
+	}},
 	{"replay_25_google", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "select_google_2",
 		"begin_google_run_4", "answer_google_question", "begin_google_run_5", "report_google_run_2",

@@ -148,6 +148,9 @@ func (s *Service) signInWithIdentity(
 			connection: connection, transaction: t, identity: id, resolvedUser: resolved,
 			agent: BrowserFamily(callback.UserAgent), address: callback.Address, previous: s.previousSession(callback, t),
 		})
+		if refusal == nil {
+			s.noteCertificateSwitch(ctx, connection, id.signers)
+		}
 		if refusal == nil || refusal.Reason != ReasonConnectionChanged {
 			return result, refusal
 		}

@@ -37,6 +37,7 @@ type identity struct {
 	// These fields are set only for SAML.
 	assertion       directory.Hash
 	assertionExpiry time.Time
+	signers         []string // see saml.Assertion.Signers
 
 	authentication
 }

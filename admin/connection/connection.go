@@ -166,6 +166,7 @@ func (s *Service) toAPIConnection(o *state.Organization, c *directory.Connection
 		Algorithm:        c.Algorithm,
 		AlgorithmOffered: c.AlgorithmOffered,
 		SAMLCertificates: toAPISAMLCertificates(&c.SAML),
+		HasSwitched:      c.HasSwitched,
 		GroupProblem:     s.toAPIGroupProblem(c.GroupProblem),
 		Legacy:           toAPILegacy(&c.Legacy),
 		ConnectionSetup:  s.toAPIConnectionSetup(c),
@@ -200,14 +201,19 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 	if err := s.checkCanPutConnection(ctx, call, requested.Enabled); err != nil {
 		return api.Connection{}, err // fail before making any network request
 	}
-	discovery, err := s.loadProvider(ctx, &r, directory.ConnectionID(call.ID))
+	loaded, err := s.loadProvider(ctx, &r, directory.ConnectionID(call.ID))
 	if err != nil {
 		return api.Connection{}, err
 	}
 	if err := checkSharedCallbackTrust(&r.ConnectionSettings, in.TrustSharedCallback); err != nil {
 		return api.Connection{}, err
 	}
-	replace := func(o *state.Organization, next *directory.Connection) error {
+	var discovery *api.Discovery
+	replace := func(o *state.Organization, next *directory.Connection) (err error) {
+		r := r // A retry must start from the input again.
+		if discovery, err = s.carryOverCertificates(ctx, &r, loaded, next, nil); err != nil {
+			return err
+		}
 		if r.Name == "" || r.Name == connectionDisplayName(o, next) {
 			// the caller omitted the name or sent back the displayed name unchanged
 			r.Name = next.Name

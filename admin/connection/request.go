@@ -280,8 +280,8 @@ func (s *Service) prepareRequest(
 	if in.level = view.Level(); in.level >= command.Level6 {
 		in.current = current
 	}
+	active, _ := o.Connection(old.Connection)
 	if in.level >= command.Level15 {
-		active, _ := o.Connection(old.Connection)
 		in.provider = active.ProviderFingerprint()
 	}
 	in.keepNameIfUnchanged(o, old, current)
@@ -293,6 +293,9 @@ func (s *Service) prepareRequest(
 	}
 	discovery, err := s.validateWithProvider(ctx, &in, view, o, old)
 	if err != nil {
+		return nil, nil, err
+	}
+	if discovery, err = s.carryOverCertificates(ctx, &in.registration, discovery, active, old.ToConnection()); err != nil {
 		return nil, nil, err
 	}
 	if err := in.checkCanClearSecretExpiry(call, o, old); err != nil {

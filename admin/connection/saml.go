@@ -70,7 +70,9 @@ func toAPISAMLRegistration(c *directory.Connection) *api.SAMLRegistration {
 
 func toAPISAMLCertificates(s *directory.SAMLSettings) (all []api.SAMLCertificate) {
 	for _, der := range saml.Signers(s.Certificates) {
-		all = append(all, api.SAMLCertificate{Fingerprint: directory.CertificateFingerprint(der), Expires: saml.Expiry(der).UTC()})
+		all = append(all, api.SAMLCertificate{
+			Fingerprint: directory.CertificateFingerprint(der), Expires: saml.Expiry(der).UTC(), Kept: s.IsKept(der),
+		})
 	}
 	return all
 }
@@ -137,18 +139,22 @@ func (s *Service) checkNodesCanRead(ctx context.Context, field string, certifica
 	return err
 }
 
+const warningCertificateExpired = "certificate_expired"
+
+func newWarning(code string, text message.Message) api.Warning {
+	return api.Warning{Code: code, Detail: text.String(), Message: text}
+}
+
 // collectSAMLWarnings returns the signs that the description of an identity provider is outdated. None of them is an error,
 // because an owner must be able to edit a connection that works.
 func collectSAMLWarnings(provider *saml.Provider, settings *directory.SAMLSettings, now time.Time) (all []api.Warning) {
-	add := func(code string, warning message.Message) {
-		all = append(all, api.Warning{Code: code, Detail: warning.String(), Message: warning})
-	}
+	add := func(code string, warning message.Message) { all = append(all, newWarning(code, warning)) }
 	switch {
 	case !now.After(settings.Expires.UTC()):
 	case settings.RefuseExpired:
-		add("certificate_expired", message.New("All of the identity provider's certificates have expired, so no one can sign in."))
+		add(warningCertificateExpired, message.New("All of the identity provider's certificates have expired, so no one can sign in."))
 	default:
-		add("certificate_expired",
+		add(warningCertificateExpired,
 			message.New("All of the identity provider's certificates have expired. They are still accepted, but check that they are current."))
 	}
 	if provider.HasExpired(now) {
@@ -228,6 +234,9 @@ func (s *Service) updateSAMLMetadata(ctx context.Context, call api.Call, in api.
 		return api.Connection{}, directory.Errorf(directory.KindForbidden, "",
 			"the API key must have the owners:write permission, because a certificate can sign in as any user")
 	}
+	if in.RemoveKept {
+		return s.removeKeptCertificates(ctx, call, in)
+	}
 	if in.Metadata != "" && in.Certificates != "" { // the certificates would be ignored
 		return api.Connection{}, directory.Errorf(directory.KindInvalid, "certificates",
 			"specify either the metadata or the certificates, not both")
@@ -238,9 +247,9 @@ func (s *Service) updateSAMLMetadata(ctx context.Context, call api.Call, in api.
 			return notSAMLError()
 		}
 		r := registration{ConnectionSettings: next.ConnectionSettings, samlSource: toAPISAMLRegistration(next)}
-		if in != (api.SAMLMetadataUpdate{}) {
+		if in.Metadata != "" || in.Certificates != "" {
 			r.SAML.MetadataURL, r.samlSource.MetadataURL = "", ""
-			r.samlSource.Metadata, r.samlSource.Certificates = in.Metadata, in.Certificates
+			r.samlSource.Metadata, r.samlSource.Certificates, r.samlSource.KeepCertificates = in.Metadata, in.Certificates, in.KeepCertificates
 		} else if next.SAML.MetadataURL == "" {
 			return directory.Errorf(directory.KindInvalid, "metadata", "upload the new metadata, or enter the certificates")
 		}
@@ -251,6 +260,9 @@ func (s *Service) updateSAMLMetadata(ctx context.Context, call api.Call, in api.
 			return directory.Errorf(directory.KindConflict, "metadata",
 				"the metadata has the entity ID %q instead of %q. To use another identity provider, change the connection",
 				r.Issuer, next.Issuer)
+		}
+		if discovery, err = s.carryOverCertificates(ctx, &r, discovery, next, nil); err != nil {
+			return withoutSAMLPrefix(err)
 		}
 		next.SAML = r.SAML
 		return nil

@@ -215,6 +215,7 @@ var table = [...]kindInfo{
 	KindNoteTimeJump: {"note_time_jump", wire.Level25, neverRevokes, newPayload[NoteTimeJump]},
 
 	KindMarkCredentialRetired: {"mark_credential_retired", wire.Level25, neverRevokes, newPayload[MarkCredentialRetired]},
+	KindNoteCertificateSwitch: {"note_certificate_switch", wire.Level25, neverRevokes, newPayload[NoteCertificateSwitch]},
 }
 
 // AllKinds returns all known kinds.

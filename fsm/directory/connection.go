@@ -92,6 +92,10 @@ type Connection struct {
 	GroupProblem GroupProblem
 	GroupHistory GroupHistory
 	Legacy       Legacy
+
+	// HasSwitched means that the connection has kept certificates, and that none of them signed the last sign-in. A change of the
+	// certificates clears it.
+	HasSwitched bool
 }
 
 // TrustFingerprint returns a hash of the settings that must not change during a sign-in. These are the trusted issuer

@@ -322,9 +322,10 @@ var (
 	}
 	certificatesAccess = fieldAccess{
 		func(c *Connection) any { return c.SAML.Fingerprints() },
-		func(old, next *Connection) bool { return !slices.Equal(old.SAML.Certificates, next.SAML.Certificates) },
+		func(old, next *Connection) bool { return !old.SAML.HasSameCertificates(&next.SAML) },
 		func(to, from *Connection) {
 			to.SAML.Certificates, to.SAML.Expires = from.SAML.Certificates, from.SAML.Expires
+			to.SAML.KeptCertificates = from.SAML.KeptCertificates
 		},
 	}
 )

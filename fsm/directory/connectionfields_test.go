@@ -11,7 +11,7 @@ import (
 // ledgerState lists the fields of a connection that only the ledger sets.
 var ledgerState = []string{
 	"ID", "Organization", "Created", "Modified", "Version", "Reminded", "Algorithm", "AlgorithmOffered", "GroupProblem",
-	"GroupHistory", "Legacy", // Legacy has its own command, and no change of a connection sets it.
+	"GroupHistory", "HasSwitched", "Legacy", // Legacy has its own command, and no change of a connection sets it.
 }
 
 // forEachSetting calls visit with two connections that differ only in one configurable field of the struct.
@@ -48,7 +48,7 @@ func forEachSetting(t *testing.T, base directory.Connection, visit func(name str
 }
 
 func TestConnectionFields_coverEveryField(t *testing.T) {
-	followsAnotherField := []string{"PreviousSecret", "SAML.Expires"}
+	followsAnotherField := []string{"PreviousSecret", "SAML.Expires", "SAML.KeptCertificates"}
 	seen := 0
 	forEachSetting(t, directory.Connection{}, func(name string, old, next *directory.Connection) {
 		seen++

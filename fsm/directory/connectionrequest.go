@@ -141,11 +141,20 @@ func (r *ConnectionRequest) NoteChange(old, next *Connection) {
 			r.Tested = 0
 		}
 	}
-	if r.SAML.MetadataURL != "" && r.SAML.MetadataURL == old.SAML.MetadataURL && r.Issuer == old.Issuer &&
-		certificatesAccess.Differs(old, next) {
-		// The request's certificates are only an earlier download from the same URL.
+	if r.Issuer == old.Issuer && certificatesAccess.Differs(old, next) && r.yieldsCertificates(&old.SAML, &next.SAML) {
 		r.unset(func(f *ConnectionField) bool { return f.Name == fieldCertificates })
 	}
+}
+
+// yieldsCertificates reports whether a change of the connection's certificates takes precedence over those in the request.
+func (r *ConnectionRequest) yieldsCertificates(old, next *SAMLSettings) bool {
+	if r.SAML.MetadataURL != "" {
+		return r.SAML.MetadataURL == old.MetadataURL // The request has only an earlier download from the same URL.
+	}
+	// The request must not bring back a certificate that was removed, because its key may have leaked.
+	return slices.ContainsFunc(old.Certificates, func(der string) bool {
+		return r.SAML.IsKept(der) && !slices.Contains(next.Certificates, der)
+	})
 }
 
 // MarkOutdated prevents the activation of a waiting request. If the request was for the retired connection's client, it also

@@ -24,6 +24,10 @@ type SAMLSettings struct {
 	EncryptAssertions bool // publish our key for encryption
 	Attributes        SAMLAttributes
 	RefuseExpired     bool // refuse signatures by a certificate that has expired
+
+	// KeptCertificates holds the sorted fingerprints of the Certificates that an update would have removed. They are trusted
+	// like the others, until an owner removes them.
+	KeptCertificates []string
 }
 
 // SAMLAttributes names the attributes that describe a user. An empty name selects the usual attributes of known identity
@@ -48,14 +52,24 @@ func (id ConnectionID) SAMLClientID() string { return "saml:" + string(id) }
 // SetProvider replaces the settings that the identity provider determines. It never turns request signing off.
 func (s *SAMLSettings) SetProvider(ssoURL string, postRequests, signRequests bool, certificates []string, expires Time) {
 	s.SSOURL, s.PostRequests, s.SignRequests = ssoURL, postRequests, s.SignRequests || signRequests
-	s.Certificates, s.Expires = certificates, expires
+	s.Certificates, s.Expires, s.KeptCertificates = certificates, expires, nil
 }
 
 // Equal reports whether the settings are the same.
 func (s *SAMLSettings) Equal(other *SAMLSettings) bool {
 	return s.MetadataURL == other.MetadataURL && s.SSOURL == other.SSOURL && s.PostRequests == other.PostRequests &&
-		s.SignRequests == other.SignRequests && slices.Equal(s.Certificates, other.Certificates) &&
+		s.SignRequests == other.SignRequests && s.HasSameCertificates(other) &&
 		s.EncryptAssertions == other.EncryptAssertions && s.Attributes == other.Attributes && s.RefuseExpired == other.RefuseExpired
+}
+
+// HasSameCertificates reports whether the settings have the same certificates, and keep the same ones among them.
+func (s *SAMLSettings) HasSameCertificates(other *SAMLSettings) bool {
+	return slices.Equal(s.Certificates, other.Certificates) && slices.Equal(s.KeptCertificates, other.KeptCertificates)
+}
+
+// IsKept reports whether a certificate in DER format is one of the KeptCertificates.
+func (s *SAMLSettings) IsKept(der string) bool {
+	return slices.Contains(s.KeptCertificates, CertificateFingerprint(der))
 }
 
 // Fingerprints returns the CertificateFingerprint of each certificate.

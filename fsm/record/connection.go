@@ -36,7 +36,13 @@ func Connection(f wire.Fields, c *directory.Connection) {
 					f.Later(wire.Level15, func(f wire.Fields) {
 						SAMLAndGroupOptions(f, &c.ConnectionSettings)
 						groupHistory(f, &c.GroupHistory)
-						f.Later(wire.Level19, func(f wire.Fields) { Legacy(f, &c.Legacy) })
+						f.Later(wire.Level19, func(f wire.Fields) {
+							Legacy(f, &c.Legacy)
+							f.Later(wire.Level25, func(f wire.Fields) {
+								wire.TextList(f, &c.SAML.KeptCertificates)
+								f.Bool(&c.HasSwitched)
+							})
+						})
 					})
 				})
 			})
@@ -123,6 +129,7 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 							wire.TextList(f, &cr.Sets)
 							f.Bool(&cr.Outdated)
 							f.Bool(&cr.KeepsDisabled)
+							f.Later(wire.Level25, func(f wire.Fields) { wire.TextList(f, &cr.SAML.KeptCertificates) })
 						})
 					})
 				})

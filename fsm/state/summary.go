@@ -25,6 +25,7 @@ type Summary struct {
 	SyncContact        directory.SyncContact
 	GoogleSync         *directory.GoogleSync // nil unless the organization is connected to Google Workspace
 	SignInEnabled      bool                  // at least one connection is enabled
+	CertificateExpires directory.Time        // see Organization.CertificateExpiry
 	Plan               string                // name of the organization's plan; empty for the default plan
 
 	requestStates uint32                  // one bit for each state that a connection request is in
@@ -80,6 +81,7 @@ func (o *Organization) summarize(old Summary) Summary {
 		SyncRequested:      o.record.SCIM == directory.SCIMRequested,
 		SyncContact:        o.SyncContact(),
 		Plan:               o.record.Plan,
+		CertificateExpires: o.CertificateExpiry(),
 	}
 	next.GoogleSync, _ = o.GoogleSync()
 	if o.record != old.record {
@@ -96,6 +98,18 @@ func (o *Organization) summarize(old Summary) Summary {
 		next.SignInEnabled = next.SignInEnabled || connection.Enabled
 	}
 	return next
+}
+
+// CertificateExpiry returns the first time at which an enabled SAML connection has only expired certificates, or 0 if there is no
+// such connection.
+func (o *Organization) CertificateExpiry() (first directory.Time) {
+	stored := connections.readOnlySet(&o.sets).rows
+	for i := range stored.Len() {
+		if c, _ := stored.GetAt(i); c.Enabled && c.IsSAML() && (first == 0 || c.SAML.Expires < first) {
+			first = c.SAML.Expires
+		}
+	}
+	return first
 }
 
 func searchTextOf(org *directory.Organization) string {

@@ -88,6 +88,7 @@ type Connection struct {
 	Algorithm        string            `json:"algorithm" is:"readonly" doc:"The signing algorithm that is pinned for the identity provider. Empty until the first sign-in. While the identity provider advertises this algorithm, tokens signed with any other algorithm are rejected."`
 	AlgorithmOffered string            `json:"algorithm_offered" is:"readonly" doc:"A new signing algorithm that the identity provider has started to use. Set if a token was rejected only because its algorithm differs from the pinned one."`
 	SAMLCertificates []SAMLCertificate `json:"saml_certificates,omitempty" doc:"The signing certificates of a SAML identity provider."`
+	HasSwitched      bool              `json:"certificate_switched,omitempty" label:"-" is:"readonly" doc:"Whether the connection has kept certificates, and another certificate signed the last sign-in. Test sign-ins do not count."`
 	GroupProblem     *GroupProblem     `json:"group_problem,omitempty" doc:"Set for 30 days after a sign-in whose groups could not be applied."`
 	Legacy           *Legacy           `json:"legacy,omitempty" is:"readonly" doc:"The values by which the identity provider knows the system that this connection replaces."`
 	Usage            *ConnectionUsage  `json:"usage,omitempty" label:"-" is:"readonly" doc:"Returned only in lists that are requested with \"usage\", and only if the caller may read the sign-in log."`

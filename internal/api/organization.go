@@ -92,6 +92,8 @@ type OrganizationStatus struct {
 	Failures
 	UnusedConnection bool `json:"unused_connection" doc:"Whether an enabled connection has had no successful sign-in."`
 	LegacyKey        bool `json:"legacy_key" doc:"Whether a connection still has the key of an earlier system."`
+
+	CertificateExpires *time.Time `json:"certificate_expires_at,omitempty" doc:"When the last certificate of an enabled SAML connection expires. Set only if that is less than 30 days away, or in the past."`
 }
 
 // Organizations is a page of organizations.
@@ -106,7 +108,7 @@ type OrganizationQuery struct {
 	ReferenceID *string `json:"reference_id,omitempty" is:"length=128 text=word" flag:"reference-id" usage:"the organization's ID in your own database" doc:"Only return the organization with this reference ID. An empty value matches nothing."`
 	Search      string  `json:"search" is:"length=200 text=name" doc:"Only return organizations whose name, slug or domains contain each of these words (in any order, ignoring case), or whose reference ID matches it exactly."`
 	Order       string  `json:"order" is:"enum=name|-name|users|-users|last_sync|-last_sync" flag:"order" usage:"sort order: name, users or last_sync; a leading - reverses it" doc:"The sort order: by name, by number of users, or by the time of the last SCIM request. A leading \"-\" reverses it. By default, organizations are sorted by ID. Sorting by users or last_sync requires the same permissions as the status parameter."`
-	Connection  string  `json:"connection" is:"enum=unused|legacy_key" flag:"connection" usage:"only organizations with such a connection: unused (no sign-in yet) or legacy_key" doc:"Only return organizations with an enabled connection that has had no successful sign-in (\"unused\"), or with a connection that still has a legacy key (\"legacy_key\"). Requires the same permissions as the status parameter."`
+	Connection  string  `json:"connection" is:"enum=unused|legacy_key|certificate_expiring" flag:"connection" usage:"only organizations with such a connection: unused (no sign-in yet), legacy_key or certificate_expiring" doc:"Only return organizations with an enabled connection that has had no successful sign-in (\"unused\"), with a connection that still has a legacy key (\"legacy_key\"), or whose status has certificate_expires_at (\"certificate_expiring\"). Requires the same permissions as the status parameter."`
 
 	NeedsAttention bool `json:"needs_attention" flag:"needs-attention" usage:"only organizations whose single sign-on or directory sync is failing" doc:"Only return the failing organizations. Requires the same permissions as the status parameter."`
 	Status         bool `json:"status" doc:"Whether to return the status of each organization. Requires the people:read, sign-in:read and logs:read permissions."`

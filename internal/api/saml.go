@@ -22,6 +22,8 @@ type SAMLRegistration struct {
 	SSOURL       string   `json:"sso_url" label:"sso url" is:"length=2000 text=uri" flag:"saml-sso-url" usage:"sign-in URL of the SAML identity provider, if you have no metadata" doc:"The URL that receives authentication requests."`
 	Certificates Document `json:"certificates" label:"-" is:"length=131072 text=exact" flag:"saml-certificate-file" usage:"file containing the SAML identity provider's signing certificates, if you have no metadata" doc:"The identity provider's signing certificates in PEM format, at most 10. All of them are trusted, except one that issued another in the list."`
 
+	KeepCertificates bool `json:"keep_certificates,omitempty" label:"-" is:"writeonly" flag:"saml-keep-certificates" usage:"also trust the current SAML certificates that the input lacks" doc:"Whether to keep the current signing certificates that the input lacks, so that sign-in works until the identity provider has switched. Ignored with metadata_url, and if the entity ID changes."`
+
 	PostRequests      bool           `json:"post_requests" flag:"saml-post-requests" usage:"send SAML requests with HTTP-POST, if you have no metadata" doc:"Whether requests use the HTTP-POST binding instead of HTTP-Redirect. Metadata determines this."`
 	SignRequests      bool           `json:"sign_requests" flag:"saml-sign-requests" usage:"sign SAML requests" doc:"Whether requests are signed. They always are if the identity provider's metadata asks for it."`
 	EncryptAssertions bool           `json:"encrypt_assertions" flag:"saml-encrypt-assertions" usage:"ask the identity provider to encrypt SAML assertions" doc:"Whether our metadata offers a key for encryption. A response with an encrypted assertion must be signed as a whole."`
@@ -56,10 +58,14 @@ type SAMLSetupQuery struct {
 type SAMLCertificate struct {
 	Fingerprint string    `json:"fingerprint" doc:"The SHA-256 fingerprint in hexadecimal."`
 	Expires     time.Time `json:"expires_at"`
+	Kept        bool      `json:"kept,omitempty" doc:"Whether the certificate is trusted only because keep_certificates kept it."`
 }
 
 // SAMLMetadataUpdate is a request to replace the certificates of a connection's identity provider.
 type SAMLMetadataUpdate struct {
 	Metadata     Document `json:"metadata" is:"length=524288 text=exact" flag:"metadata-file" usage:"file containing the new metadata, or - for standard input" doc:"The identity provider's metadata in XML. The connection stops using its metadata URL."`
 	Certificates Document `json:"certificates" is:"length=131072 text=exact" flag:"certificate-file" usage:"file containing all certificates to trust" doc:"All certificates to trust, in PEM format. The connection stops using its metadata URL."`
+
+	KeepCertificates bool `json:"keep_certificates,omitempty" flag:"keep-certificates" usage:"also trust the current certificates that the file lacks" doc:"Whether to keep the current signing certificates that metadata or certificates lacks, so that sign-in works until the identity provider has switched."`
+	RemoveKept       bool `json:"remove_kept,omitempty" flag:"remove-kept" usage:"remove the kept certificates, once the identity provider has switched" doc:"Whether to remove the kept certificates. It cannot be combined with another field, and fails with 409 unless the connection has certificate_switched."`
 }

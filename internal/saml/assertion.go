@@ -23,6 +23,7 @@ type Assertion struct {
 	Authenticated time.Time // when the user authenticated at the identity provider
 	Context       string    // authentication context class
 	Attributes    []Attribute
+	Signers       []string // the connection's certificates that verified the response or the assertion, in DER format
 
 	issuer string
 }

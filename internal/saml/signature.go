@@ -15,6 +15,7 @@ import (
 type verifier struct {
 	sp           *ServiceProvider
 	certificates []*x509.Certificate
+	signers      *[]string // receives the certificate of each valid signature
 }
 
 // VerifySignature implements crewjam.SignatureVerifier.
@@ -50,6 +51,7 @@ func (v verifier) VerifySignedElement(_ *dsig.ValidationContext, element *etree.
 				ExpiredCertificate, "a certificate that has not expired", "one that expired on " + signer.NotAfter.Format(time.RFC3339),
 			}
 		}
+		*v.signers = append(*v.signers, string(signer.Raw))
 		normalize(verified)
 		passNamespaces(element, verified)
 		return verified, nil

@@ -31,6 +31,12 @@ func Expiry(certificates ...string) (last time.Time) {
 	return last
 }
 
+// HaveSameKey reports whether two certificates in DER format are for the same key.
+func HaveSameKey(a, b string) bool {
+	both := parseAll([]string{a, b})
+	return len(both) == 2 && bytes.Equal(both[0].RawSubjectPublicKeyInfo, both[1].RawSubjectPublicKeyInfo)
+}
+
 // isAuthority reports whether a certificate issued one for another key in the set. CA:TRUE alone proves nothing, because OpenSSL
 // puts it into every self-signed certificate. CA:FALSE marks a signer, even one that has signed its successor.
 func isAuthority(c *x509.Certificate, all []*x509.Certificate) bool {

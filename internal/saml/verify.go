@@ -40,7 +40,8 @@ func (sp *ServiceProvider) verifyContent(r *Response, requestID string) (*Assert
 	if err != nil {
 		return nil, err
 	}
-	lib.SignatureVerifier = verifier{sp, parseAll(sp.Provider.Certificates)}
+	var signers []string
+	lib.SignatureVerifier = verifier{sp, parseAll(sp.Provider.Certificates), &signers}
 	lib.ValidateAudienceRestriction, lib.ValidateUnknownConditions = sp.checkAudience, rejectUnknownConditions
 	verified, err := lib.ParseXMLResponse(document, []string{requestID}, lib.AcsURL)
 	if invalid, ok := errors.AsType[*crewjam.InvalidResponseError](err); ok {
@@ -54,7 +55,9 @@ func (sp *ServiceProvider) verifyContent(r *Response, requestID string) (*Assert
 	if err != nil {
 		return nil, err
 	}
-	return newAssertion(verified, statement, r.encrypted), nil
+	assertion := newAssertion(verified, statement, r.encrypted)
+	assertion.Signers = signers
+	return assertion, nil
 }
 
 // findAuthentication returns the first statement with an accepted context. If there are several statements, the time of the

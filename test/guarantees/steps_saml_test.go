@@ -63,7 +63,8 @@ func (sc *stepContext) updateCertificates(connection object) {
 		certificates += saml.EncodeCertificate(string(key.Certificate))
 	}
 	sc.newSubstep().withExplicitChoices(connection.id()+":saml").runOperation(do.UpdateSAMLMetadata.Spec,
-		pick(sc, object{"certificates": certificates}, object{"certificates": certificates}, object{}), connection.id())
+		pick(sc, object{"certificates": certificates}, object{"certificates": certificates, "keep_certificates": true},
+			object{"remove_kept": true}, object{}), connection.id())
 }
 
 func (sc *stepContext) replaceSAMLKey(connection object) {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"domicile/admin/admintest"
@@ -38,4 +39,23 @@ func TestRequestEdit_appliesFlagsAndKeepsRequestedChanges(t *testing.T) {
 	if got := edit("--just-in-time"); got.Issuer != issuer.URL || got.Groups != nil {
 		t.Errorf("an unrelated edit left the issuer %q and the claim %+v", got.Issuer, got.Groups)
 	}
+}
+
+func TestUpdateMetadata_warnsUnlessItKeepsTheCertificate(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	old := writeFile(t, "old.pem", saml.EncodeCertificate(string(samltest.DefaultKey().Certificate)))
+	next := writeFile(t, "next.pem", saml.EncodeCertificate(string(samltest.OtherKey().Certificate)))
+	s.run("org", "create", "acme", "--root-email", "root@acme.example")
+	var connection api.Connection
+	s.runJSON(&connection, "connection", "set", "acme", "--saml-entity-id", "urn:example:idp", "--saml-sso-url", "https://localhost/sso",
+		"--saml-certificate-file", old)
+	const warning = "removes a signing certificate"
+	if out := s.run("connection", "update-metadata", "acme", connection.ID, "--certificate-file", next); !strings.Contains(out, warning) {
+		t.Errorf("the replacement has no warning:\n%s", out)
+	}
+	if out := s.run("connection", "update-metadata", "acme", connection.ID, "--certificate-file", old, "--keep-certificates"); strings.Contains(out, warning) {
+		t.Errorf("keeping the certificate has a warning:\n%s", out)
+	}
+	s.assertError(1, "may still use the old certificate", "connection", "update-metadata", "acme", connection.ID, "--remove-kept")
 }

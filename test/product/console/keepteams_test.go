@@ -50,3 +50,23 @@ func TestMappings_keepingTeamsRequiresSwitchFromAutoMode(t *testing.T) {
 	regiontest.WantMainText(t, f.SubmitAsOwner("/rules", url.Values{"do": {"review"}, "mode": {"auto"}, "keep_teams": {"true"}}),
 		"Apply changes", "!kept")
 }
+
+func TestMappings_keepingTeamsKeepsRoleMappings(t *testing.T) {
+	t.Parallel()
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	sam := f.ProvisionUser("sam")
+	putSCIMGroup(f, "IT", sam)
+	apply := func(form url.Values, texts ...string) {
+		t.Helper()
+		review := f.SubmitAsOwner("/rules", regiontest.WithFormValues(form, "do", "review"))
+		regiontest.WantMainText(t, review, texts...)
+		draft := regiontest.ExtractHiddenFields(review.Body)
+		regiontest.WantMainText(t, f.SubmitAsOwner("/rules/review", regiontest.WithFormValues(draft, "do", "apply")), "Previous versions")
+	}
+	apply(url.Values{"mode": {"auto"}, "auto.roles.group": {"IT"}, "auto.roles.role": {"administrator"}}, "1 gain access")
+	apply(url.Values{"mode": {"manual"}, "keep_teams": {"true"}}, "1 team is kept", "!Enter 1 ")
+	access := regiontest.FetchJSON[api.UserAccess](f.Env, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/users/" + sam + "/access"})
+	if access.Role != "administrator" {
+		t.Errorf("after the switch, the role is %q", access.Role)
+	}
+}

@@ -41,7 +41,8 @@ func TestConsole_warnsAboutCertificatesAndUpdatesThem(t *testing.T) {
 		wantInvalidFields(t, c.FillIn("/sign-in", "save-certificates", "certificates", text), "certificates-"+c.Connection.ID)
 	}
 	expired := samltest.NewKey(time.Now().Add(-time.Minute))
-	c.FillIn("/sign-in", "save-certificates", "certificates", saml.EncodeCertificate(string(expired.Certificate)))
+	c.FillIn("/sign-in", "save-certificates", "certificates", saml.EncodeCertificate(string(expired.Certificate)),
+		"keep_certificates", "false")
 	c.Want("/sign-in", "certificates have expired", "update the certificates here before you activate it")
 	c.Want("", "expired on")
 }

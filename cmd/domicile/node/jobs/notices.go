@@ -207,7 +207,7 @@ var notices = [...]notice{
 		kind: directory.MessageSecret, saml: true, to: ownerRecipients, page: signInPage,
 		subject: "Renew the SAML certificate for {organization} before {detail}",
 		summary: "The last certificate with which {issuer} signs users in to {organization} expires on {detail}. If the identity provider switches to a certificate that we do not know, no one will be able to sign in.",
-		advice:  "Create a new certificate at the identity provider. Before you activate it, update the metadata in the console. If the connection has a metadata URL, we read the new certificate from there.",
+		advice:  "Create a new certificate at the identity provider. Before you activate it, update the certificates in the console, and keep the current one until the identity provider has switched. If the connection has a metadata URL, we read the new certificate from there.",
 	}, {
 		kind: directory.MessageConnection, detail: directory.GroupsMissing.MessageDetail(), to: ownerRecipients, page: signInPage,
 		subject: "A sign-in to {organization} had no groups",
