@@ -87,6 +87,7 @@ var importTable = map[string][]string{
 	"admin": append([]string{
 		"admin/...", "cluster/backup", "events", "events/webhook", "fsm/feed", "oidc/match", "scim/schema",
 	}, serviceImports...),
+	"admin/accessreport":        {"internal/textfile"},                     // also used by the CLI
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
 	"console": {

@@ -10,39 +10,48 @@ import (
 	"iter"
 	"math"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"domicile/internal/api"
 	"domicile/internal/collections"
 )
 
-// csvTable streams a log of any length as a CSV file for spreadsheets.
+// csvTable streams a list of any length as a CSV file for spreadsheets.
 type csvTable struct {
 	columns []api.Field
 	rows    iter.Seq[reflect.Value]
 }
 
-// newCSVDownload returns a CSV file with a column for each field of T, except for fields tagged sheet:"-".
+// newCSVDownload returns a CSV file with a column for each field of T. See newCSVTable.
 func newCSVDownload[T any](name string, rows iter.Seq[T]) api.Download {
-	var c csvTable
+	table := newCSVTable(rows)
+	return api.Download{Name: name, Write: func(ctx context.Context, w io.WriteCloser) error { return table.writeCSV(ctx, w) }}
+}
+
+// newCSVTable returns a table with a column for each field of T, except for fields tagged sheet:"-". A field with the tag
+// sheet:"name" is a string that people have chosen; see escapeCSVName.
+func newCSVTable[T any](rows iter.Seq[T]) (c csvTable) {
 	for _, field := range api.FieldsOf(reflect.TypeFor[T](), nil) {
 		if field.Tag.Get("sheet") != "-" {
 			c.columns = append(c.columns, field)
 		}
 	}
 	c.rows = collections.MapSeq(rows, func(row T) reflect.Value { return reflect.ValueOf(row) })
-	return api.Download{Name: name, Write: c.writeCSV}
+	return c
 }
 
 // writeCSV writes the table row by row in RFC 4180 format. The output starts with a byte order mark, so that
 // spreadsheets recognize it as UTF-8. Writing stops when ctx is canceled.
-func (c csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
+func (c csvTable) writeCSV(ctx context.Context, to io.Writer) error {
 	w := bufio.NewWriterSize(to, 32<<10)
 	cells := make([]string, len(c.columns))
+	isName := make([]bool, len(c.columns))
 	for i, column := range c.columns {
-		cells[i] = column.Path
+		cells[i], isName[i] = column.Path, column.Tag.Get("sheet") == "name"
 	}
 	_, err := w.WriteString("\ufeff" + formatCSVLine(cells))
 	for row := range c.rows {
@@ -50,7 +59,11 @@ func (c csvTable) writeCSV(ctx context.Context, to io.WriteCloser) error {
 			break
 		}
 		for i, column := range c.columns {
-			cells[i] = formatCSVCell(row.FieldByIndex(column.Index).Interface())
+			if value := row.FieldByIndex(column.Index); isName[i] {
+				cells[i] = escapeCSVName(value.String())
+			} else {
+				cells[i] = formatCSVCell(value.Interface())
+			}
 		}
 		_, err = w.WriteString(formatCSVLine(cells))
 	}
@@ -93,6 +106,40 @@ func escapeCSVText(text string) string {
 		return "'" + text
 	}
 	return text
+}
+
+// escapeCSVName is like escapeCSVText, but also protects a name that a spreadsheet would turn into a date, a time, an amount or a truth
+// value, such as the teams "3-4" and "May 2030".
+func escapeCSVName(name string) string {
+	if escaped := escapeCSVText(name); escaped != name {
+		return escaped
+	}
+	trimmed := strings.TrimSpace(name)
+	isTruthValue := slices.ContainsFunc(truthValues, func(value string) bool { return strings.EqualFold(value, trimmed) })
+	if isTruthValue || isDateOrAmount(trimmed) || escapeCSVText(trimmed) != trimmed {
+		return "'" + name
+	}
+	return name
+}
+
+// The words that spreadsheets recognize in values, in the console's languages.
+var (
+	truthValues = []string{"true", "false", "wahr", "falsch"}
+	dateWords   = strings.Fields(`am pm t z jan january januar feb february februar mar march mär mrz märz apr april may mai jun june juni
+		jul july juli aug august sep sept september oct october okt oktober nov november dec december dez dezember`)
+)
+
+// isDateOrAmount reports whether text has digits, and no words except those of dates.
+func isDateOrAmount(text string) bool {
+	if !strings.ContainsAny(text, "0123456789") {
+		return false
+	}
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		if !slices.Contains(dateWords, strings.ToLower(word)) {
+			return false
+		}
+	}
+	return true
 }
 
 // isNonCanonicalNumber reports whether text is a number that a spreadsheet would display differently, such as 007,

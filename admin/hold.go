@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"domicile/admin/access"
 	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
@@ -201,13 +202,13 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 const maxCandidateTeams = 20
 
 func (s *Service) toAPICandidate(o *state.Organization, user *directory.User, account *directory.HeldAccount) api.HoldCandidate {
-	access := s.accessIfActive(o, user)
+	derived := s.accessIfActive(o, user)
 	_, exists := o.User(user.ID)
 	out := api.HoldCandidate{
 		User: string(user.ID), Version: user.Version, UserName: user.UserName, DisplayName: user.DisplayName, Emails: user.Emails,
-		ExternalID: user.ExternalID, Source: sourceNames[user.Source], State: "active", Role: string(access.Role),
-		Roles:      collections.Map(access.Roles, func(role directory.RoleID) string { return string(role) }),
-		Teams:      teamNames(access.Teams[:min(len(access.Teams), maxCandidateTeams)]),
+		ExternalID: user.ExternalID, Source: access.SourceNames[user.Source], State: "active", Role: string(derived.Role),
+		Roles:      collections.Map(derived.Roles, func(role directory.RoleID) string { return string(role) }),
+		Teams:      teamNames(derived.Teams[:min(len(derived.Teams), maxCandidateTeams)]),
 		HasAddress: exists && user.HasEmailAddress(account.Account.Email),
 	}
 	switch {

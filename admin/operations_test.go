@@ -38,9 +38,9 @@ var operationsByAuthority = map[api.Authority]string{
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
-		getUserActivity listRetiredLinks resetLinks listSuspectLinks
+		saveAccessReport saveSignedAccessReport getUserActivity listRetiredLinks resetLinks listSuspectLinks
 		listHolds getHold resolveHold resolveHolds createLink blockUser unblockUser listRefusedAccounts allowAccount allowTakeover`,
-	api.Administrator: `inviteUser sendInvitation listUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
+	api.Administrator: `inviteUser sendInvitation listUsers saveUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		previewAccess putAccess takeOverGroups listAccessVersions listGroups deleteGroup updateUser getUserAccess giveRole takeRole listTeams
 		createTeam deleteTeam listUserAttributes explainUserAccess getGroup getCounts`,
 	api.Person: `getTeam updateTeam listTeamMembers putTeamMember removeTeamMember`,

@@ -18,15 +18,9 @@ import (
 	"domicile/text"
 )
 
-// sourceNames holds the API name of each user source, such as SCIM or invitation. The source determines who manages the
-// user.
-var sourceNames = [...]string{
-	directory.SourceSCIM: "scim", directory.SourceInvited: "invited", directory.SourceRoot: "root", directory.SourceJIT: "jit",
-}
-
 // parseSource returns the source with the given API name, or 0 if the name is unknown.
 func parseSource(name string) directory.Source {
-	return directory.Source(max(0, slices.Index(sourceNames[1:], name)+1))
+	return directory.Source(max(0, slices.Index(access.SourceNames[1:], name)+1))
 }
 
 // toAPIUser converts a user to its API form, with the attributes that the caller is allowed to read.
@@ -38,7 +32,7 @@ func (s *Service) toAPIUser(call api.Call, o *state.Organization, u *directory.U
 		Emails:          u.Emails,
 		ExternalID:      u.ExternalID,
 		Active:          u.Active,
-		Source:          sourceNames[u.Source],
+		Source:          access.SourceNames[u.Source],
 		Created:         u.Created.UTC(),
 		Modified:        u.Modified.UTC(),
 		ReferenceID:     o.ReferenceID(directory.ReferenceUser, string(u.ID)),
@@ -85,12 +79,12 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 	if err != nil {
 		return api.Users{}, err
 	}
-	if err := checkUserQueryPermissions(call, &in); err != nil {
-		return api.Users{}, err
-	}
-	query, err := parseUserQuery(view, o, &in)
+	query, err := parseUserQuery(call, view, o, &in)
 	if err != nil {
 		return api.Users{}, err
+	}
+	if isOrderedByLastSignIn(in.Order) {
+		return s.listUsersByLastSignIn(call, o, &query, in.Order, size, after)
 	}
 	if in.Order != "" {
 		return s.listUsersByName(call, o, &query, in.Order, size, after)
@@ -108,7 +102,7 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 
 // checkUserQueryPermissions checks the parameters that reveal more than the users themselves.
 func checkUserQueryPermissions(call api.Call, in *api.UserQuery) (err error) {
-	if in.LastSignIn {
+	if in.LastSignIn || isOrderedByLastSignIn(in.Order) {
 		err = CheckPermission(call, api.Do.ListSignIns.Permission)
 	}
 	if err == nil && in.ExplainRoles {
@@ -123,10 +117,6 @@ func checkUserQueryPermissions(call api.Call, in *api.UserQuery) (err error) {
 func (s *Service) toAPIUsersWithRoles(
 	call api.Call, o *state.Organization, q *userQuery, users []*directory.User, now directory.Time,
 ) []api.User {
-	var lastSignIns map[directory.Number]directory.Time
-	if q.withLastSignIn {
-		lastSignIns = o.LastSignInTimes(users...)
-	}
 	return collections.Map(users, func(u *directory.User) api.User {
 		out, userAccess := s.toAPIUser(call, o, u), o.DeriveAccess(u, now)
 		out.Role, out.Roles = string(userAccess.Role), collections.Map(userAccess.Roles,
@@ -134,7 +124,9 @@ func (s *Service) toAPIUsersWithRoles(
 		if q.explainRoles && (userAccess.Role.Rank() > directory.RoleMember.Rank() || len(userAccess.Roles) > 0) {
 			out.Access = new(access.ToAPIUserAccess(o, u, &userAccess))
 		}
-		out.LastSignIn = lastSignIns[u.Number].UTCOrNil()
+		if q.lastSignIns != nil {
+			out.LastSignIn = q.lastSignIns.OfUser(u).UTCOrNil()
+		}
 		return out
 	})
 }
@@ -146,14 +138,17 @@ type userQuery struct {
 	prefix, exactName, search string
 	reference                 *string
 	pending                   *bool
-	group                     directory.Number // 0 matches any user
-	referenced                *directory.User  // the user whose reference ID is the search text, if any
-	withLastSignIn            bool
+	group                     directory.Number   // 0 matches any user
+	referenced                *directory.User    // the user whose reference ID is the search text, if any
+	lastSignIns               *state.LastSignIns // nil unless the query asks for them, or sorts by them
 	explainRoles              bool
 	access.Filter
 }
 
-func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) (userQuery, error) {
+func parseUserQuery(call api.Call, view *state.View, o *state.Organization, in *api.UserQuery) (userQuery, error) {
+	if err := checkUserQueryPermissions(call, in); err != nil {
+		return userQuery{}, err
+	}
 	q := userQuery{
 		source:    parseSource(in.Source),
 		active:    in.Active,
@@ -164,8 +159,10 @@ func parseUserQuery(view *state.View, o *state.Organization, in *api.UserQuery) 
 		reference: in.ReferenceID,
 		pending:   in.Pending,
 
-		withLastSignIn: in.LastSignIn,
-		explainRoles:   in.ExplainRoles,
+		explainRoles: in.ExplainRoles,
+	}
+	if in.LastSignIn || isOrderedByLastSignIn(in.Order) {
+		q.lastSignIns = o.LastSignIns()
 	}
 	if q.search != "" {
 		id, _ := o.ResolveReferenceID(directory.ReferenceUser, strings.TrimSpace(in.Search))

@@ -42,7 +42,7 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 		SignIns:    collections.Map(signIns, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }),
 		SyncLog:    collections.Map(syncRows, func(row *directory.SyncRow) api.SyncRow { return toNamedSyncRow(view, o, row) }),
 		Audit:      collections.Map(auditRows, log.toAPIRow),
-		LastSignIn: findLastSignIn(o, user, signIns).UTCOrNil(),
+		LastSignIn: o.LastSignIns().OfUser(user).UTCOrNil(),
 	}
 	if !user.Active {
 		// The audit log keeps manual changes for longer than the sync log. It does not have the identity provider's changes,
@@ -102,14 +102,6 @@ func findRecentSignIns(o *state.Organization, user *directory.User) []*directory
 		}))...)
 	}
 	return keepNewestRows(rows, func(row *directory.SignIn) (uint64, uint32) { return row.Seq, row.Ordinal })
-}
-
-// findLastSignIn searches the log again only if refusals may hide the last sign-in from the recent ones.
-func findLastSignIn(o *state.Organization, user *directory.User, recent []*directory.SignIn) directory.Time {
-	if i := slices.IndexFunc(recent, func(row *directory.SignIn) bool { return !row.IsRefusal() }); i >= 0 {
-		return recent[i].At
-	}
-	return o.LastSignInTimes(user)[user.Number]
 }
 
 // isOwnSignIn reports whether a row is about the user that it names. A break-glass sign-in names the root user instead.

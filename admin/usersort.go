@@ -48,6 +48,37 @@ func (s *Service) listUsersByName(
 	return api.Users{NextPage: next, Total: total, Users: s.toAPIUsersWithRoles(call, o, q, users, now)}, nil
 }
 
+func isOrderedByLastSignIn(order string) bool {
+	field, _ := paging.ParseOrder(order)
+	return field == "last_sign_in"
+}
+
+// listUsersByLastSignIn returns a page of users sorted by their last sign-in. An index would slow down every sign-in, so each page
+// scans the matching users.
+func (s *Service) listUsersByLastSignIn(
+	call api.Call, o *state.Organization, q *userQuery, order string, size int, after string,
+) (api.Users, error) {
+	now := directory.Time(s.deps.Now().UnixMicro())
+	users, err := s.findMatchingUsers(o, q, now)
+	if err != nil {
+		return api.Users{}, err
+	}
+	page, err := q.newLastSignInSort(order).TakePage(users, size, after)
+	return api.Users{NextPage: page.Next, Total: &page.Total, Users: s.toAPIUsersWithRoles(call, o, q, page.Rows, now)}, err
+}
+
+func (q *userQuery) newLastSignInSort(order string) paging.Sort[*directory.User] {
+	return paging.Sort[*directory.User]{Order: order, Key: func(u *directory.User) paging.SortKey {
+		return paging.SortKey{Number: int64(q.lastSignIns.OfUser(u)), Name: u.UserNameKey, ID: string(u.ID)}
+	}}
+}
+
+// findMatchingUsers returns all users that match a query, in the query's default order.
+func (s *Service) findMatchingUsers(o *state.Organization, q *userQuery, now directory.Time) (iter.Seq[*directory.User], error) {
+	candidates, _, err := s.findCandidateUsers(o, q, "")
+	return collections.Filter(candidates, func(u *directory.User) bool { return q.matches(o, u, now) }), err
+}
+
 // findSortedUsers returns the matching users that the scan would reach. The total covers all pages, and is nil if there are too many.
 func (s *Service) findSortedUsers(
 	o *state.Organization, q *userQuery, scan state.UserScan, now directory.Time,
@@ -58,7 +89,7 @@ func (s *Service) findSortedUsers(
 		return (scan.Include == nil || scan.Include(u.Number)) && strings.HasPrefix(u.UserNameKey, q.prefix) &&
 			withoutSearch.matches(o, u, now)
 	}
-	if all := (userQuery{source: q.source, withLastSignIn: q.withLastSignIn}); *q == all {
+	if all := (userQuery{source: q.source, lastSignIns: q.lastSignIns}); *q == all {
 		return collections.Filter(o.SortedUsers(scan), matches), new(countUsers(o, q.source)), nil
 	}
 	candidates, _, err := s.findCandidateUsers(o, q, "")

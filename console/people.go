@@ -17,6 +17,7 @@ import (
 var peoplePages = []Page{
 	{
 		Path: "/people", Title: "Users", Section: sectionUsers, File: "people", Requires: api.Do.ListUsers, Show: showPeople,
+		Download: downloadUsers,
 		Actions: map[string]Action{
 			"invite":    withOwnerConfirmation(inviteUser),
 			"hand-over": convertToSCIM.run, "take": manageManually.run, "add-to-team": addUsersToTeam,
@@ -81,13 +82,30 @@ var statusFilters = map[string]url.Values{
 // listUsers returns the page of users that the request's query selects, sorted by name. If group is not empty, only the
 // members of that group are listed.
 func (req *Request) listUsers(group string) (api.Users, error) {
+	return runOpWithForm(req, api.Do.ListUsers, req.newUserQuery(group))
+}
+
+// downloadUsers returns all users that the request's query selects.
+func downloadUsers(req *Request) (api.Download, error) {
+	return runOpWithForm(req, api.Do.SaveUsers, req.newUserQuery(""))
+}
+
+func (req *Request) newUserQuery(group string) url.Values {
 	query := url.Values{"page_size": {usersPerPage}}
 	maps.Copy(query, req.Query)
 	maps.Copy(query, statusFilters[req.Query.Get("status")])
 	query.Set("order", cmp.Or(req.Query.Get("order"), orderByName))
 	query.Set("group", group)
 	query.Set("last_sign_in", strconv.FormatBool(api.Do.ListSignIns.Allows(req.Caller)))
-	return runOpWithForm(req, api.Do.ListUsers, query)
+	return query
+}
+
+// DownloadURL returns the URL of the whole list as CSV, with the current filters and order.
+func (l peopleList) DownloadURL() string {
+	query := maps.Clone(l.Query)
+	query.Del("page_token")
+	query.Del("page_size")
+	return "people.csv?" + query.Encode()
 }
 
 // LongerURL returns the URL of the same list with the largest page size, or "" if that would show no more users.

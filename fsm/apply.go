@@ -357,5 +357,10 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if reaches(command.Level16) {
 		tx.storeFactsFromAuditLogs()
 	}
+	if reaches(command.Level25) {
+		for o := range tx.state.Organizations() {
+			tx.state.QueueSignInBacklog(o)
+		}
+	}
 	return tx.resultForChange(tx.now), nil
 }

@@ -64,6 +64,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
 	tx.state.StartCountingActivity(o)
+	tx.state.QueueSignInBacklog(o)
 	tx.bindEarlierRequests(o)
 	tx.storeFactsFromAuditLog(o, cmd.Reason == directory.ArrivalCopied)
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)

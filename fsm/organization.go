@@ -25,6 +25,7 @@ func createOrganization(tx *txn, o *command.CreateOrganization) (command.Result,
 	if created, _ := tx.writableOrganization(); tx.state.Level() >= command.Level11 {
 		created.MarkNeverConnected()
 		tx.state.StartCountingActivity(created)
+		tx.state.CoverAllSignIns(created)
 	}
 	tx.audit(eventCreated, o.Slug, o.Name, auditDiff(tx, nil, org, organizationAuditValues)...)
 	return tx.resultForChange(tx.now), nil

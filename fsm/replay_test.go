@@ -238,6 +238,10 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "select_google_2",
 		"begin_google_run_4", "answer_google_question", "begin_google_run_5", "report_google_run_2",
 	}},
+	{"replay_25_last_sign_in", false, []string{ // one sign-in is read from the log, and the next one is stored at once
+		"raise_level_24", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_25",
+		"create_user_7", "open_session_9",
+	}},
 	{"replay_25_time", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},

@@ -39,6 +39,10 @@ func (srv *server) consoleRoutes() []route {
 		{http.MethodGet, pathConsole, classSignIn, srv.redirectToConsole, nil},
 		{http.MethodPost, "/language", classSignIn, srv.setLanguage, nil},
 		{http.MethodGet, pathConsole + "/:organization" + console.ExportPage.Path + ".zip", classCSV, srv.exportHandler(), nil},
+		{
+			http.MethodGet, pathConsole + "/:organization" + console.AccessReportPage.Path + ".zip", classCSV,
+			srv.pageDownloadHandler(&console.AccessReportPage, "application/zip", console.DownloadSignedAccessReport), nil,
+		},
 	}
 	return slices.Concat(routes, srv.pageRoutes(pathConsole+"/:organization", console.OrganizationPages),
 		srv.pageRoutes(console.RootURL(""), console.RegionPages))
@@ -52,7 +56,7 @@ func (srv *server) pageRoutes(root string, all []console.Page) []route {
 			route{http.MethodGet, path, classConsole, srv.pageGetHandler(all, page), nil},
 			route{http.MethodPost, path, classConsole, srv.pagePostHandler(all, page), nil})
 		if page.Download != nil {
-			routes = append(routes, route{http.MethodGet, path + ".csv", classCSV, srv.pageCSVHandler(page), nil})
+			routes = append(routes, route{http.MethodGet, path + ".csv", classCSV, srv.pageDownloadHandler(page, "text/csv", page.Download), nil})
 		}
 	}
 	return routes
@@ -175,18 +179,18 @@ func (srv *server) renderOperatorSignIn(c *gin.Context) error {
 	})
 }
 
-// pageCSVHandler returns a handler that exports the list on a page as CSV.
-func (srv *server) pageCSVHandler(page *console.Page) handler {
+// pageDownloadHandler returns a handler that sends a file which a page offers.
+func (srv *server) pageDownloadHandler(page *console.Page, media string, open func(*console.Request) (api.Download, error)) handler {
 	return func(c *gin.Context) error {
 		req, handled, err := srv.authorizePage(c, page)
 		if handled || err != nil {
 			return err
 		}
-		download, err := page.Download(req)
+		download, err := open(req)
 		if err != nil {
 			return err
 		}
-		return srv.sendDownload(c, "text/csv", &download)
+		return srv.sendDownload(c, media, &download)
 	}
 }
 

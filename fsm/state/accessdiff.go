@@ -19,6 +19,7 @@ type AccessDiff struct {
 var framesWithoutAccess = []byte{
 	frameSession, frameSignIn, frameLink, frameToken, frameDailyActivity, frameGroupConfirmation,
 	frameStaged, frameDeleted, frameFormerName, framePhone, frameInvitation, frameImported, frameRetiredLink,
+	frameLastSignIn, frameSignInCoverage,
 }
 
 // DiffAccess compares the organization with an earlier, published version. It returns false if there is a change that it cannot

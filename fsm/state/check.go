@@ -126,6 +126,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkSyncLog(o)
 	c.checkAudit(v, o)
 	c.checkSignIns(v, o)
+	c.checkLastSignIns(o)
 	c.checkAccess(v, o)
 	c.checkPhones(o)
 	c.checkReferences(v, o)

@@ -142,7 +142,7 @@ var (
 		newRegionPositionPart(frameEventsSwept, func(t *tables) *directory.EventPosition { return &t.eventsSwept }),
 		newRegionPositionPart(frameRegionSessionsDropped, func(t *tables) *directory.EventPosition { return &t.sessionsDroppedUpTo }),
 		knownNodes, Providers, signingKeys, Applications, Roles, Keys, Webhooks, erasedUsers, tombstones, Moves, Freezes, APIs,
-		timeCorrectionsPart, futureUsers,
+		timeCorrectionsPart, futureUsers, signInBacklogs,
 	}
 
 	organizationParts = []snapshotPart{
@@ -272,6 +272,7 @@ var (
 		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
 		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
 		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
+		lastSignIns, signInCoverage,
 	}
 
 	lastParts = []snapshotPart{

@@ -104,13 +104,15 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepByErasing(s, Invitations, s.expireInvitation)
 	sweepExpired(s, groupConfirmations, s.expireGroups)
 	sweepExpired(s, holds, expireHold)
+	s.sweepSignInBacklogs()
 	s.sweepHistory()
 	s.sweepDeletedOrganizationEvents()
 	s.trimRegionEvents()
 }
 
 // HasExpiredRecords reports whether a grant, invitation, deleted user, session, membership, hold or log row has expired but has
-// not been swept yet. Applications are not notified of the expiry until the next log entry sweeps the record.
+// not been swept yet. Applications are not notified of the expiry until the next log entry sweeps the record. A sign-in log
+// that has not been read into the last sign-ins also needs entries.
 func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, grant := grants.firstExpiredRecord(t, now)
 	_, invitation := Invitations.firstExpiredRecord(t, now)
@@ -118,7 +120,8 @@ func (t *tables) HasExpiredRecords(now directory.Time) bool {
 	_, session := Sessions.firstExpiredRecord(t, now)
 	_, groups := groupConfirmations.firstExpiredRecord(t, now)
 	_, hold := holds.firstExpiredRecord(t, now)
-	return slices.Contains([]bool{grant, invitation, user, session, groups, hold}, true) || t.hasExpiredHistory(t.retentionTime(now))
+	_, backlog := signInBacklogs.first(t)
+	return slices.Contains([]bool{grant, invitation, user, session, groups, hold, backlog}, true) || t.hasExpiredHistory(t.retentionTime(now))
 }
 
 // NextSeq allocates and returns the seq for the next command.

@@ -77,6 +77,10 @@ var timeRules = map[byte]timeRule{
 	}),
 	frameGoogleAccount: editRecords(GoogleAccounts, func(r *timeRepairer, a *directory.GoogleAccount) bool { return r.clamp(&a.AbsentSince) }),
 
+	frameLastSignIn:     editRecords(lastSignIns, func(r *timeRepairer, last *lastSignIn) bool { return r.clamp(&last.at) }),
+	frameSignInCoverage: editRecords(signInCoverage, func(r *timeRepairer, since *directory.Time) bool { return r.clamp(since) }),
+	frameSignInBacklog:  nil,
+
 	// Logs keep their times, which hashes and cursors contain.
 	frameAuditRow: nil, frameRegionAudit: nil, frameRegionAuditSegment: nil, frameSignIn: nil, frameLogSegment: nil, frameSyncPayload: nil,
 	frameEvent: nil, frameCurrentUserEvent: nil, frameEventsSwept: nil, frameIndexSegment: nil, frameSessionSegment: nil,

@@ -3,51 +3,24 @@ package state
 import (
 	"iter"
 	"math"
-	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 )
 
-// signInsOfNumbers returns the query for the sign-ins of some users.
-func signInsOfNumbers(numbers ...uint64) LogQuery {
-	q := LogQuery{Match: func(f *packed.Fields) bool {
-		var n uint64
+// signInsOfNumber returns the query for the sign-ins of a user.
+func signInsOfNumber(number directory.Number) LogQuery {
+	return LogQuery{Keys: []LogKey{packed.NumberKey(uint64(number))}, Match: func(f *packed.Fields) bool {
+		var n directory.Number
 		packed.Uint(f, &n)
-		return slices.Contains(numbers, n)
+		return n == number
 	}}
-	for _, n := range numbers {
-		q.Keys = append(q.Keys, packed.NumberKey(n))
-	}
-	return q
 }
 
 // SignInsOf iterates over a user's successful and refused sign-ins, newest first.
 func (o *Organization) SignInsOf(user *directory.User) iter.Seq[*directory.SignIn] {
-	return o.FindSignIns(AnyOutcome, signInsOfNumbers(uint64(user.Number)))
-}
-
-// LastSignInTimes returns the time of each user's last successful sign-in that the log has. A break-glass sign-in does not count for
-// the root user, whom it names. The log is searched once for all users.
-func (o *Organization) LastSignInTimes(users ...*directory.User) map[directory.Number]directory.Time {
-	times, before := make(map[directory.Number]directory.Time), packed.Position{}
-	var left []uint64
-	for _, user := range users {
-		left = append(left, uint64(user.Number))
-	}
-	for isFound := true; isFound && len(left) > 0; {
-		q := signInsOfNumbers(left...)
-		q.Before, isFound = before, false
-		for row := range signInFormat.NewestFirst(q, o.signIns[Succeeded]) {
-			if isFound = row.Method != directory.SignInBreakGlass; isFound {
-				times[row.number], before = row.At, signInFormat.PositionOf(row)
-				left = slices.DeleteFunc(left, func(n uint64) bool { return n == uint64(row.number) })
-				break
-			}
-		}
-	}
-	return times
+	return o.FindSignIns(AnyOutcome, signInsOfNumber(user.Number))
 }
 
 // RefusalsWithEmail iterates over the refused sign-ins that record an email address, newest first.

@@ -59,5 +59,6 @@ const (
 	// over just-in-time users; bindings of Google accounts, the removals that wait, and patterns for groups; the repair of the time, and
 	// the delay of deletions after a jump; kept SAML certificates
 	// the use of each SCIM credential, and the mark that it is retired; the members of a group in the sync log
+	// each account's last sign-in
 	Level25 = 25
 )

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"reflect"
+	"strings"
 
 	"domicile/internal/api"
 
@@ -41,6 +42,7 @@ func (r *Route) IsWriteWithoutBody() bool { return r.Request == nil && r.Method 
 // downloadSchemas maps the media types of streamed responses to their schemas.
 var downloadSchemas = map[string]*Schema{
 	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}},
+	"application/zip":      {Type: Types{"string"}, Format: "binary"},
 	"application/x-ndjson": ResponseSchema[api.Event](),
 	"application/jsonl":    ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
 }
@@ -78,7 +80,7 @@ func NewRoute(operation api.Spec) *Route {
 	}
 	r.Status = cmp.Or(r.Status, success)
 	if r.MediaType == "text/csv" {
-		r.Description = csvDescription
+		r.Description = strings.TrimSpace(r.Description + " " + csvDescription)
 	}
 	return r
 }

@@ -57,6 +57,7 @@ type Operations struct {
 	AttributeOperations      `chapter:"Attributes"`
 	ReferenceOperations      `chapter:"Reference ids"`
 	AccessOperations         `chapter:"Access"`
+	AccessReportOperations   `chapter:"Access"`
 	LossOperations           `chapter:"Losses"`
 	RecoveryOperations       `chapter:"Recovery"`
 	MoveOperations           `chapter:"Moves"`

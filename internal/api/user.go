@@ -10,6 +10,7 @@ type UserOperations struct {
 	InviteUser        Operation[NewUser, User]                        `call:"POST /organizations/:id/users" may:"administrator people:write" doc:"Invite a user" is:"made refuses=409" more:"The email address becomes the user name. Invited users are not visible to the organization's identity provider. While the invitation is pending, the identity provider can create a user with the same name or email address. That user replaces the invited user and inherits their teams and roles."`
 	SendInvitation    Operation[InvitationAgain, UserWithGroups]      `call:"POST /organizations/:id/users/:user/invitation" may:"administrator people:write" doc:"Resend an invitation" is:"refuses=409"`
 	ListUsers         Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
+	SaveUsers         Operation[UserQuery, Download]                  `call:"GET /organizations/:id/users.csv" may:"administrator people:read" doc:"Download an organization's users as CSV" is:"media=text/csv"`
 	GetUser           Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, including a deleted user who can still be restored"`
 	GetUserActivity   Operation[None, UserActivity]                   `call:"GET /organizations/:id/users/:user/activity" may:"owner logs:read" doc:"Get the newest log entries about a user" more:"Returns up to 10 entries from each log. This is much faster than searching the logs of a large organization."`
 	UpdateUser        Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Update a user's name, email address or state" is:"refuses=409" more:"A user who is managed by the identity provider can be updated only while the SCIM state is \"off\". The email address must not belong to another user in the organization."`
@@ -84,7 +85,7 @@ type User struct {
 	Role        string    `json:"role,omitempty" label:"-" doc:"The user's highest built-in role: owner, administrator or member. Returned only in lists, and omitted for deactivated users."`
 	Roles       []string  `json:"roles,omitempty" label:"-" doc:"The user's custom roles. Custom roles are defined for the whole region. Returned only in lists."`
 
-	LastSignIn *time.Time `json:"last_sign_in_at,omitempty" label:"-" doc:"When the user last signed in. Returned only in lists that are requested with \"last_sign_in\", and omitted if the sign-in log no longer has a sign-in by the user."`
+	LastSignIn *time.Time `json:"last_sign_in_at,omitempty" label:"-" doc:"When the user last signed in. Returned only in lists that are requested with \"last_sign_in\", and omitted if no sign-in is known."`
 
 	Access *UserAccess `json:"access,omitempty" label:"-" doc:"The user's roles and teams, with the reasons for each. Returned only in lists that are requested with \"explain_roles\", for users who have a role other than member."`
 
@@ -113,7 +114,7 @@ type UserActivity struct {
 	SignIns      []SignInRow   `json:"sign_ins" doc:"The user's sign-ins, and refused sign-ins with one of the user's email addresses, newest first."`
 	SyncLog      []SyncRow     `json:"sync_log" doc:"Changes to the user and failed requests about the user, newest first."`
 	Audit        []AuditRow    `json:"audit" doc:"Manual changes to the user and to the user's access, newest first."`
-	LastSignIn   *time.Time    `json:"last_sign_in_at" doc:"When the user last signed in. Null if the sign-in log has no sign-in by the user."`
+	LastSignIn   *time.Time    `json:"last_sign_in_at" doc:"When the user last signed in. Null if no sign-in is known."`
 	Deactivation *Deactivation `json:"deactivation,omitempty"`
 }
 
@@ -215,7 +216,7 @@ type UserQuery struct {
 	Group       string  `json:"group" is:"length=128 text=word" doc:"Only return direct members of the group with this ID. Requires the teams:read permission."`
 	Pending     *bool   `json:"invitation_pending,omitempty" doc:"Only return users with (true) or without (false) a pending invitation."`
 	LastSignIn  bool    `json:"last_sign_in" doc:"Whether to return the time of each user's last sign-in. Requires permission to read the sign-in log."`
-	Order       string  `json:"order" is:"enum=name|-name" flag:"order" usage:"sort order: name, or -name for the reverse" doc:"The sort order. Use \"name\" to sort by display name, or by user name if there is none, and \"-name\" for the reverse. By default, users are returned in order of creation, which is faster."`
+	Order       string  `json:"order" is:"enum=name|-name|last_sign_in|-last_sign_in" flag:"order" usage:"sort order: name or last_sign_in, with a leading - for the reverse" doc:"The sort order. Use \"name\" to sort by display name, or by user name if there is none. \"last_sign_in\" starts with the users who have no known sign-in, and requires permission to read the sign-in log. A leading \"-\" reverses the order. By default, users are returned in order of creation, which is faster."`
 
 	ExplainRoles bool `json:"explain_roles" doc:"Whether to return the access of each user who has a role other than member. Requires the teams:read permission."`
 	Paging

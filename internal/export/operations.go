@@ -29,6 +29,10 @@ var skipped = map[string]string{
 	api.Do.ListRetiredLinks.ID: "serves only to recognize people in this region; a user's own export has the data",
 	api.Do.ListSuspectLinks.ID: "the links are in links.json",
 
+	api.Do.SaveUsers.ID:              "returns the same users as CSV",
+	api.Do.SaveAccessReport.ID:       "summarizes users.json, keys.json and the logs for auditors",
+	api.Do.SaveSignedAccessReport.ID: "summarizes users.json, keys.json and the logs for auditors",
+
 	api.Do.GetCounts.ID:   "the data can be derived from users.json, groups.json and teams.json",
 	api.Do.GetActivity.ID: "returns only statistics about the logs",
 	api.Do.GetHealth.ID:   "the data can be derived from sign-ins.json and sync-log.json",

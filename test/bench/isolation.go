@@ -62,6 +62,7 @@ var isolationSteps = []isolationStep{
 		return errors.Join(err, wait[0].err)
 	}},
 	{"export", nil, (*isolationBench).export},
+	accessReportStep,
 	{"backup", nil, func(b *isolationBench, ctx context.Context) error {
 		return b.CallAdmin(ctx, b.Nodes[0], http.MethodPost, "/backups", nil, nil)
 	}},
@@ -242,6 +243,11 @@ func (b *isolationBench) setSuspended(ctx context.Context, suspended bool) error
 func (b *isolationBench) export(ctx context.Context) error {
 	return b.runCLI(ctx, "org", "export", b.org.ID, "--out", filepath.Join(b.Dir, "export"))
 }
+
+// accessReportStep downloads the signed report, which costs more than the plain one. Every user has a role and at least one team.
+var accessReportStep = isolationStep{"access report", (*isolationBench).createAllUsersGroup, func(b *isolationBench, ctx context.Context) error {
+	return b.runCLI(ctx, "access-report", "sign", b.org.ID, "--out", filepath.Join(b.Dir, "access-report.zip"))
+}}
 
 func (b *isolationBench) deleteOrganization(ctx context.Context) error {
 	if b.deleted {

@@ -22,6 +22,7 @@ var operations = []struct {
 	goal
 }{
 	{isolationStep{"export", nil, (*isolationBench).export}, goal{max: 0.4}},
+	{accessReportStep, goal{}},
 	{isolationStep{"deletion", nil, (*isolationBench).deleteOrganization}, goal{}},
 	{isolationStep{"restore", (*isolationBench).deleteOrganization, (*isolationBench).restoreOrganization}, goal{max: 0.6}},
 	{isolationStep{"move", (*isolationBench).prepareMove, func(b *isolationBench, ctx context.Context) error {
@@ -29,6 +30,9 @@ var operations = []struct {
 	}}, goal{max: 0.6}},
 	{isolationStep{"import", (*isolationBench).writeImportFile, (*isolationBench).importUsers}, goal{max: 0.5}},
 }
+
+// cpuGoals limits the CPU time of operations that the scaleBaseline lacks, in seconds. They are measured only with the binary under test.
+var cpuGoals = map[string]goal{accessReportStep.name: {max: 10}}
 
 // fullLogsRows lists the operations that carry an organization's history.
 var fullLogsRows = []string{operationPrefix + "deletion", operationPrefix + "restore", operationPrefix + "move"}
@@ -78,10 +82,13 @@ func measureOperations(ctx context.Context, w io.Writer, s settings, dir string)
 		if !s.isSelected(row) {
 			continue
 		}
-		if isRelease(ctx, s.beside, scaleBaseline) && !s.fullLogs { // That release keeps less history.
+		measured := benches
+		if _, isNew := cpuGoals[operation.name]; isNew {
+			measured = benches[:1]
+		} else if isRelease(ctx, s.beside, scaleBaseline) && !s.fullLogs { // That release keeps less history.
 			goals[row] = operation.goal
 		}
-		for _, b := range benches {
+		for _, b := range measured {
 			if err := b.measureCPUTime(ctx, w, operation.isolationStep); err != nil {
 				return fmt.Errorf("%s%s: %w", b.label, row, err)
 			}
@@ -120,5 +127,8 @@ func (b *isolationBench) measureCPUTime(ctx context.Context, w io.Writer, step i
 	b.recordCost(operationPrefix+step.name, (nodes + commands).Seconds())
 	_, err := fmt.Fprintf(w, "%s%s: %.1f s of CPU time (nodes %.1f, command line %.1f) in %.1f s; highest memory of a node so far: %d MiB\n",
 		b.label, step.name, (nodes + commands).Seconds(), nodes.Seconds(), commands.Seconds(), took.Seconds(), largestOf(pids, peakResidentBytes)>>20)
+	if limit, ok := cpuGoals[step.name]; ok && err == nil {
+		_, err = fmt.Fprintf(w, "%s, seconds of CPU time: %s\n", step.name, limit.evaluate((nodes + commands).Seconds()))
+	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 // resources in the latest observation.
 var exports = []api.Spec{
 	do.ListAudit.Spec, do.SaveAudit.Spec, do.ExportAudit.Spec, do.ListSyncLog.Spec, do.SaveSyncLog.Spec,
-	do.ListSignIns.Spec, do.SaveSignIns.Spec,
+	do.ListSignIns.Spec, do.SaveSignIns.Spec, do.SaveAccessReport.Spec, do.SaveUsers.Spec,
 	do.ListLosses.Spec, do.ListCredentials.Spec, do.ListEvents.Spec, do.GetSnapshot.Spec, do.ListRegionAudit.Spec,
 	do.Region.ListEvents.Spec, do.ListHolds.Spec, do.ListRefusedAccounts.Spec,
 }

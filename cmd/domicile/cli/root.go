@@ -28,7 +28,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newLinkCommand(),
 		newHoldCommand(),
 		newCredentialsCommand(),
-		newAuditCommand(), newResidencyCommand(),
+		newAuditCommand(), newResidencyCommand(), newAccessReportCommand(),
 		newSignInCommand(),
 		newAppCommand(), newAPICommand(), newMachineClientCommand(),
 		newRoleCommand(), newEventsCommand(), newWebhookCommand(),

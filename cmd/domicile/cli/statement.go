@@ -183,9 +183,13 @@ func openSignedFile(cmd *cobra.Command, caFlag, ca, name string, progress *byteC
 	if err != nil {
 		return nil, err
 	}
+	return newSignedFile(in, name, caFlag, ca, authorities, progress), nil
+}
+
+func newSignedFile(in io.ReadCloser, name, caFlag, ca string, authorities *seal.Authorities, progress *byteCounter) *signedFile {
 	statement := seal.NewStatementReader(textfile.NewDecoder(io.TeeReader(in, progress)))
 	text := bufio.NewReader(statement)
-	return &signedFile{in, name, ca, caFlag, authorities, statement, text, auditfile.NewReader(text)}, nil
+	return &signedFile{in, name, ca, caFlag, authorities, statement, text, auditfile.NewReader(text)}
 }
 
 // verifySignature reads the rest of the file, and checks its signature.

@@ -1,0 +1,222 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/packed"
+	"domicile/fsm/wire"
+)
+
+// signInAccount identifies who signed in: a user by number, or a break-glass account by address.
+type signInAccount struct {
+	user    directory.Number
+	address string
+}
+
+// lastSignIn is the time of an account's last successful sign-in. It is not a field of the user, whose version must not change.
+type lastSignIn struct {
+	signInAccount
+	at directory.Time
+}
+
+// signInBacklog marks an organization whose sign-in log is still being read into lastSignIns, newest rows first.
+type signInBacklog struct {
+	organization directory.OrganizationID
+	before       packed.Position // the oldest row that was read; zero at the start
+}
+
+var (
+	lastSignIns = declareTable(table[*lastSignIn]{
+		frame: frameLastSignIn,
+		fields: func(f wire.Fields, last *lastSignIn) {
+			wire.Uint(f, &last.user)
+			wire.Int(f, &last.at)
+			wire.Text(f, &last.address)
+		},
+		order: func(a, b *lastSignIn) bool { return a.user < b.user || (a.user == b.user && a.address < b.address) },
+		onErase: func(t *table[*lastSignIn], e *erasure) {
+			t.Delete(e.organization, &lastSignIn{signInAccount: signInAccount{user: e.user.Number}})
+			dropFormerBreakGlass(t, e.organization) // The person may have had one of these addresses.
+		},
+		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
+	})
+	// signInCoverage holds the time since which lastSignIns reflects every sign-in. It is empty until the log has been read.
+	signInCoverage = declareTable(table[*directory.Time]{
+		frame: frameSignInCoverage, fields: func(f wire.Fields, since *directory.Time) { wire.Int(f, since) },
+		order:      func(_, _ *directory.Time) bool { return false },
+		maxRecords: 1,
+
+		nothingToErase: "The table contains only a timestamp.",
+		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
+	})
+	// signInBacklogs belongs to the region, so that raising the level copies no organization. An organization that moves starts again.
+	signInBacklogs = declareTable(table[*signInBacklog]{
+		frame: frameSignInBacklog,
+		fields: func(f wire.Fields, b *signInBacklog) {
+			wire.Text(f, &b.organization)
+			wire.Uint(f, &b.before.Seq)
+			wire.Uint(f, &b.before.Ordinal)
+		},
+		order:        func(a, b *signInBacklog) bool { return a.organization < b.organization },
+		organization: func(b *signInBacklog) directory.OrganizationID { return b.organization },
+
+		nothingToErase: "The table contains only positions in a log.",
+		lifeCycle:      lifeCycle{notMoved, notCopied, notRestored, deleted},
+	})
+)
+
+// accountOf returns whose sign-in a row records. A break-glass sign-in does not count for the root user, whom it names. The result
+// is false if the account no longer exists.
+func (o *Organization) accountOf(row *signInRow) (signInAccount, bool) {
+	if row.Method == directory.SignInBreakGlass {
+		return signInAccount{address: strings.Clone(row.Email)}, slices.Contains(o.record.BreakGlass, row.Email)
+	}
+	return signInAccount{user: row.number}, row.number != 0
+}
+
+// recordLastSignIn stores the time of a sign-in that was just added to the log.
+func (s *State) recordLastSignIn(o *Organization, row *signInRow) {
+	account, exists := o.accountOf(row)
+	if !exists || row.IsRefusal() || s.level < wire.Level25 {
+		return
+	}
+	if account.address != "" {
+		dropFormerBreakGlass(lastSignIns, o)
+	}
+	lastSignIns.Put(o, &lastSignIn{account, row.At})
+}
+
+// dropFormerBreakGlass deletes the records of addresses that are no longer break-glass accounts. Addresses sort before users.
+func dropFormerBreakGlass(t *table[*lastSignIn], o *Organization) {
+	var former []*lastSignIn
+	for last := range t.all(o) {
+		if last.user != 0 {
+			break
+		}
+		if !slices.Contains(o.record.BreakGlass, last.address) {
+			former = append(former, last)
+		}
+	}
+	t.deleteAll(o, slices.Values(former))
+}
+
+// CoverAllSignIns records that a new organization has had no sign-ins. It does nothing below level 25.
+func (s *State) CoverAllSignIns(o *Organization) {
+	if s.level >= wire.Level25 {
+		signInCoverage.Put(o, new(directory.Time))
+	}
+}
+
+// QueueSignInBacklog lets the following entries fill an organization's last sign-ins from its log, unless that was done before. It
+// does nothing below level 25, and does not write to o.
+func (s *State) QueueSignInBacklog(o *Organization) {
+	if s.level >= wire.Level25 && signInCoverage.Count(o) == 0 {
+		signInBacklogs.Put(s, &signInBacklog{organization: o.record.ID})
+	}
+}
+
+// Limits on the work of one log entry. The logs of a large region have tens of millions of rows.
+const (
+	maxBacklogRows          = 2048
+	maxBacklogOrganizations = 16
+)
+
+// sweepSignInBacklogs reads the next rows of the queued logs. It counts rows, because segments may differ between nodes.
+func (s *State) sweepSignInBacklogs() {
+	rows := maxBacklogRows
+	for range maxBacklogOrganizations {
+		backlog, ok := signInBacklogs.first(s)
+		if !ok || rows == 0 {
+			return
+		}
+		rows -= s.readSignInBacklog(*backlog, rows)
+	}
+}
+
+// readSignInBacklog reads up to maxRows rows of one log, and returns their number.
+func (s *State) readSignInBacklog(backlog signInBacklog, maxRows int) (rows int) {
+	o, _ := s.WritableOrganization(backlog.organization)
+	for row := range signInFormat.NewestFirst(LogQuery{Before: backlog.before}, o.signIns[Succeeded]) {
+		if account, exists := o.accountOf(row); exists {
+			if _, hasNewer := lastSignIns.get(o, &lastSignIn{signInAccount: account}); !hasNewer {
+				lastSignIns.Put(o, &lastSignIn{account, min(row.At, s.at)}) // A repair of the time leaves the log as it is.
+			}
+		}
+		if rows++; rows == maxRows {
+			backlog.before = packed.Position{Seq: row.Seq, Ordinal: row.Ordinal}
+			signInBacklogs.Put(s, &backlog)
+			return rows
+		}
+	}
+	signInCoverage.Put(o, new(min(o.signInLogStart(), s.at)))
+	signInBacklogs.Delete(s, &backlog)
+	return rows
+}
+
+// signInLogStart returns the time since which the log has every sign-in. An empty log proves nothing, because its rows may have expired.
+func (o *Organization) signInLogStart() directory.Time {
+	if first, ok := o.signIns[Succeeded].First(); ok {
+		return first.At
+	}
+	return directory.Never
+}
+
+// LastSignIns tells when the accounts of an organization last signed in.
+type LastSignIns struct {
+	o      *Organization
+	since  directory.Time                   // no sign-in after this time is missing
+	logged map[signInAccount]directory.Time // nil if the table is complete
+}
+
+// LastSignIns returns the organization's last sign-ins. It takes constant time, except below level 25 and until the log has been read
+// into the table. Then it scans the log.
+func (o *Organization) LastSignIns() *LastSignIns {
+	if since, ok := signInCoverage.first(o); ok {
+		return &LastSignIns{o: o, since: *since}
+	}
+	l := &LastSignIns{o: o, since: o.signInLogStart(), logged: make(map[signInAccount]directory.Time)}
+	var root directory.Number
+	if user, ok := o.RootUser(); ok {
+		root = user.Number
+	}
+	mayBeNew := func(f *packed.Fields) bool {
+		var account signInAccount
+		packed.Uint(f, &account.user)
+		return account.user == root || l.logged[account] == 0
+	}
+	for row := range signInFormat.NewestFirst(LogQuery{Match: mayBeNew}, o.signIns[Succeeded]) {
+		if account, exists := o.accountOf(row); exists && l.logged[account] == 0 {
+			l.logged[account] = row.At
+		}
+	}
+	return l
+}
+
+// OfUser returns the time of a user's last sign-in, or 0 if none is known.
+func (l *LastSignIns) OfUser(user *directory.User) directory.Time {
+	return l.of(signInAccount{user: user.Number})
+}
+
+// OfBreakGlass is like OfUser, for a break-glass address.
+func (l *LastSignIns) OfBreakGlass(address string) directory.Time {
+	return l.of(signInAccount{address: address})
+}
+
+// Covers reports whether every sign-in since the given time is known. A user who was created at that time, and has no last sign-in,
+// has then never signed in.
+func (l *LastSignIns) Covers(created directory.Time) bool { return created > l.since }
+
+func (l *LastSignIns) of(account signInAccount) directory.Time {
+	if last, ok := lastSignIns.get(l.o, &lastSignIn{signInAccount: account}); ok {
+		return last.at
+	}
+	return l.logged[account]
+}
+
+func (c *checker) checkLastSignIns(o *Organization) {
+	for last := range lastSignIns.all(o) {
+		c.assert(last.user == 0 || o.userOf(&signInRow{number: last.user}) != "", "user number %d has a last sign-in, but does not exist", last.user)
+	}
+}
