@@ -23,6 +23,9 @@ func (tx *txn) noteChangeOnRequest(o *state.Organization, id directory.Connectio
 		if request.Connection == id && request.State.IsEditable() {
 			noted := *request
 			noted.NoteChange(old, next)
+			if tx.state.Level() >= command.Level25 {
+				noted.NoteRemovedCertificates(old, next)
+			}
 			state.ConnectionRequests.Put(o, &noted)
 		}
 	}

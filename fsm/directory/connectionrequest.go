@@ -141,20 +141,25 @@ func (r *ConnectionRequest) NoteChange(old, next *Connection) {
 			r.Tested = 0
 		}
 	}
-	if r.Issuer == old.Issuer && certificatesAccess.Differs(old, next) && r.yieldsCertificates(&old.SAML, &next.SAML) {
+	if r.SAML.MetadataURL != "" && r.SAML.MetadataURL == old.SAML.MetadataURL && r.Issuer == old.Issuer &&
+		certificatesAccess.Differs(old, next) {
+		// The request's certificates are only an earlier download from the same URL.
 		r.unset(func(f *ConnectionField) bool { return f.Name == fieldCertificates })
 	}
 }
 
-// yieldsCertificates reports whether a change of the connection's certificates takes precedence over those in the request.
-func (r *ConnectionRequest) yieldsCertificates(old, next *SAMLSettings) bool {
-	if r.SAML.MetadataURL != "" {
-		return r.SAML.MetadataURL == old.MetadataURL // The request has only an earlier download from the same URL.
+// NoteRemovedCertificates extends NoteChange from level 25. A request that lists a certificate which the change removes no longer
+// sets the certificates, because the key may have leaked.
+func (r *ConnectionRequest) NoteRemovedCertificates(old, next *Connection) {
+	if old == nil || next == nil || r.Issuer != next.Issuer {
+		return
 	}
-	// The request must not bring back a certificate that was removed, because its key may have leaked.
-	return slices.ContainsFunc(old.Certificates, func(der string) bool {
-		return r.SAML.IsKept(der) && !slices.Contains(next.Certificates, der)
-	})
+	isRemoved := func(der string) bool {
+		return slices.Contains(old.SAML.Certificates, der) && !slices.Contains(next.SAML.Certificates, der)
+	}
+	if slices.ContainsFunc(r.SAML.Certificates, isRemoved) {
+		r.unset(func(f *ConnectionField) bool { return f.Name == fieldCertificates })
+	}
 }
 
 // MarkOutdated prevents the activation of a waiting request. If the request was for the retired connection's client, it also

@@ -196,6 +196,18 @@ func TestRenewal_requestNeverBringsBackALeakedCertificate(t *testing.T) {
 	wantTrusted(c, next)
 }
 
+func TestRenewal_requestThatListsALeakedCertificateDoesNotBringItBack(t *testing.T) {
+	t.Parallel()
+	old, next := samltest.DefaultKey(), samltest.OtherKey()
+	c := openRenewal(t, old, "")
+	c.Call("POST", "/connection-requests",
+		fmt.Sprintf(`{"connection":%q,"saml":{"certificates":%q}}`, c.Connection.ID, encodeKeys(old, next)), nil)
+	uploadNext(c, "/sign-in", "upload-metadata", next, "keep_certificates", "false")
+	c.ActivateRequest()
+	wantTrusted(c, next)
+	wantSignInAs(c.SAMLOrg, "saml_certificate", "ada@acme.example")
+}
+
 func TestRenewal_guidedSetupKeepsTheCertificateOfItsDraft(t *testing.T) {
 	t.Parallel()
 	const path = "/setup/saml-metadata"
