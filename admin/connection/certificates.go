@@ -52,16 +52,17 @@ func (r *registration) hasSAMLProviderOf(c *directory.Connection) bool {
 // keepCertificates adds the signers of the first connection to a registration, if the caller asks for it, and marks them as kept.
 // A certificate that the caller has entered again stays marked, because clients send back what they have read.
 func (s *Service) keepCertificates(ctx context.Context, r *registration, earlier []*directory.Connection) error {
-	var kept []string
+	var kept, superseded []string
 	if r.samlSource.KeepCertificates {
-		kept = findRemovedSigners(&earlier[0].SAML, &r.SAML)
+		kept, superseded = findRemovedSigners(&earlier[0].SAML, &r.SAML), findSupersededSigners(&earlier[0].SAML, &r.SAML)
 	}
 	entered := saml.Signers(r.SAML.Certificates)
 	if err := addSigners(&r.SAML, kept); err != nil {
 		return err
 	}
 	stillKept := slices.DeleteFunc(slices.Clone(entered), func(der string) bool {
-		return !slices.ContainsFunc(earlier, func(c *directory.Connection) bool { return c.SAML.IsKept(der) })
+		wasKept := slices.ContainsFunc(earlier, func(c *directory.Connection) bool { return c.SAML.IsKept(der) })
+		return !wasKept && !slices.Contains(superseded, der)
 	})
 	if len(stillKept) < len(entered) { // Otherwise, the identity provider has gone back to them.
 		kept = append(kept, stillKept...)
@@ -79,6 +80,18 @@ func (s *Service) keepCertificates(ctx context.Context, r *registration, earlier
 // findRemovedSigners returns the signers that a change would remove.
 func findRemovedSigners(old, next *directory.SAMLSettings) []string {
 	return slices.DeleteFunc(saml.Signers(old.Certificates), func(der string) bool { return slices.Contains(next.Certificates, der) })
+}
+
+// findSupersededSigners returns the signers that a change lists again, beside a new one that expires later. The metadata of AD FS
+// and Entra ID looks like that during a renewal.
+func findSupersededSigners(old, next *directory.SAMLSettings) []string {
+	signers := saml.Signers(next.Certificates)
+	if len(signers) < len(next.Certificates) {
+		return nil // An authority would become a signer once the certificate that it issued is removed.
+	}
+	isOld := func(der string) bool { return slices.Contains(old.Certificates, der) }
+	last := saml.Expiry(slices.DeleteFunc(slices.Clone(signers), isOld)...)
+	return slices.DeleteFunc(signers, func(der string) bool { return !isOld(der) || !saml.Expiry(der).Before(last) })
 }
 
 // addSigners adds certificates to the settings, provided that they and the present signers can all sign users in afterward.

@@ -25,8 +25,8 @@ type SAMLSettings struct {
 	Attributes        SAMLAttributes
 	RefuseExpired     bool // refuse signatures by a certificate that has expired
 
-	// KeptCertificates holds the sorted fingerprints of the Certificates that an update would have removed. They are trusted
-	// like the others, until an owner removes them.
+	// KeptCertificates holds the sorted fingerprints of the Certificates that an update has superseded. They are trusted like
+	// the others, until an owner removes them.
 	KeptCertificates []string
 }
 

@@ -58,7 +58,7 @@ type SAMLSetupQuery struct {
 type SAMLCertificate struct {
 	Fingerprint string    `json:"fingerprint" doc:"The SHA-256 fingerprint in hexadecimal."`
 	Expires     time.Time `json:"expires_at"`
-	Kept        bool      `json:"kept,omitempty" doc:"Whether the certificate is trusted only because keep_certificates kept it."`
+	Kept        bool      `json:"kept,omitempty" doc:"Whether an update with keep_certificates has superseded the certificate. It is trusted until it is removed."`
 }
 
 // SAMLMetadataUpdate is a request to replace the certificates of a connection's identity provider.

@@ -111,6 +111,33 @@ func TestRenewal_keepsAnExpiredCertificateUntilTheProviderHasSwitched(t *testing
 	c.MustSignIn()
 }
 
+func TestRenewal_asksToRemoveACertificateThatTheUploadStillLists(t *testing.T) {
+	t.Parallel()
+	old, next := samltest.DefaultKey(), samltest.OtherKey()
+	c := openRenewal(t, old, "")
+	saveBoth := func() { c.FillIn("/sign-in", "save-certificates", "certificates", encodeKeys(old, next)) }
+	saveBoth()
+	wantTrusted(c, next, old)
+	c.MustSignIn()
+	c.Want("", "!"+askToRemove)
+	publishKeys(c.SAMLOrg, next)
+	c.MustSignIn()
+	c.FillIn("", "remove-kept-certificates", "sure", "true")
+	wantTrusted(c, next)
+
+	saveBoth()
+	c.Want("/sign-in", "!Old signing certificate") // The earlier certificate does not supersede its successor.
+}
+
+func TestRenewal_removalNeverTurnsAnAuthorityIntoASigner(t *testing.T) {
+	t.Parallel()
+	authority := samltest.NewKey(time.Now().AddDate(9, 0, 0)).Certify("CA", time.Now().AddDate(9, 0, 0), nil)
+	old := samltest.DefaultKey().Certify("Old", time.Now().AddDate(1, 0, 0), authority)
+	c := openRenewal(t, old, "")
+	c.FillIn("/sign-in", "save-certificates", "certificates", encodeKeys(old, authority, samltest.OtherKey()))
+	c.Want("/sign-in", directory.CertificateFingerprint(string(samltest.OtherKey().Certificate)), "!Old signing certificate")
+}
+
 func TestRenewal_writesTheSwitchOnlyOnce(t *testing.T) {
 	t.Parallel()
 	c := openRenewal(t, samltest.DefaultKey(), "")
