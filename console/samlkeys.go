@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -11,8 +12,12 @@ import (
 
 // This file holds the actions on the certificates of a SAML identity provider, and on our own key for the connection.
 
-// CertificatesExpire returns when the last of a SAML identity provider's certificates expires, or nil for OpenID Connect.
-func (c connectionDetails) CertificatesExpire() *time.Time { return lastExpiry(c.SAMLCertificates) }
+// CertificatesExpire returns when the last of a SAML identity provider's certificates expires, or nil for OpenID Connect. Kept
+// certificates count only until the identity provider has switched.
+func (c connectionDetails) CertificatesExpire() *time.Time {
+	isUnused := func(s api.SAMLCertificate) bool { return c.HasSwitched && s.Kept }
+	return lastExpiry(slices.DeleteFunc(slices.Clone(c.SAMLCertificates), isUnused))
+}
 
 // CertificatesExpireSoon reports whether the last certificate expires soon, or has expired.
 func (c connectionDetails) CertificatesExpireSoon() bool { return expiresSoon(c.CertificatesExpire()) }

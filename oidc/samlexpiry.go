@@ -9,12 +9,13 @@ import (
 )
 
 // correctSAMLExpiry stores when a connection's last signer expires, and reports whether the connection had another date.
+// A kept certificate stops counting when the identity provider has switched.
 // v0.19 counted certificate authorities too, and its dates also return with restores, moves and requests.
 func (s *Service) correctSAMLExpiry(ctx context.Context, c *directory.Connection) (bool, error) {
 	if len(c.SAML.Certificates) < 2 {
 		return false, nil
 	}
-	expires := directory.Time(saml.Expiry(c.SAML.Certificates...).UnixMicro())
+	expires := directory.Time(saml.Expiry(c.CertificatesInUse()...).UnixMicro())
 	if expires == c.SAML.Expires {
 		return false, nil
 	}

@@ -143,7 +143,7 @@ func (s *Service) removeKeptCertificates(ctx context.Context, call api.Call, in 
 			return directory.Errorf(directory.KindConflict, "",
 				"the identity provider may still use the old certificate. Activate the new one there, and sign in first")
 		}
-		remaining := slices.DeleteFunc(slices.Clone(next.SAML.Certificates), next.SAML.IsKept)
+		remaining := next.CertificatesInUse()
 		next.SAML.Certificates, next.SAML.KeptCertificates = remaining, nil
 		next.SAML.Expires = directory.Time(saml.Expiry(remaining...).UnixMicro())
 		return nil

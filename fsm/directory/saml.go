@@ -72,6 +72,11 @@ func (s *SAMLSettings) IsKept(der string) bool {
 	return slices.Contains(s.KeptCertificates, CertificateFingerprint(der))
 }
 
+// CertificatesInUse returns a SAML connection's certificates, without the kept ones once the identity provider has switched.
+func (c *Connection) CertificatesInUse() []string {
+	return slices.DeleteFunc(slices.Clone(c.SAML.Certificates), func(der string) bool { return c.HasSwitched && c.SAML.IsKept(der) })
+}
+
 // Fingerprints returns the CertificateFingerprint of each certificate.
 func (s *SAMLSettings) Fingerprints() (all []string) {
 	for _, der := range s.Certificates {

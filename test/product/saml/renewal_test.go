@@ -286,6 +286,23 @@ func TestRenewal_warnsIfAKeptCertificateWillBeRefused(t *testing.T) {
 	c.Want("", "!accepted only until")
 }
 
+func TestRenewal_keptCertificateDoesNotHideTheExpiryOfTheNewOne(t *testing.T) {
+	t.Parallel()
+	soon := time.Now().AddDate(0, 0, 6).Truncate(time.Second)
+	c, next := openRenewal(t, samltest.DefaultKey(), ""), samltest.OtherKey().Certify("Next", soon, nil)
+	uploadNext(c, "/sign-in", "upload-metadata", next)
+	publishKeys(c.SAMLOrg, next)
+	c.MustSignIn()
+	if err := c.Nodes[0].Services().SignIn.RefreshProviders(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := storedSAMLConnection(c.SAMLOrg).SecretExpires.UTC(); !got.Equal(soon) {
+		t.Errorf("reminders are for %s, want %s", got, soon)
+	}
+	c.Want("", "The last certificate of", askToRemove)
+	wantOnRegionPage(c, "", "1 organization has a SAML certificate that expires")
+}
+
 func TestRenewal_apiReplacesAndWarns(t *testing.T) {
 	t.Parallel()
 	old, next := samltest.DefaultKey(), samltest.OtherKey()
