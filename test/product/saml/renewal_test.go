@@ -213,7 +213,7 @@ func TestRenewal_requestNeverBringsBackALeakedCertificate(t *testing.T) {
 	uploadNext(c, c.EditPath(), "create", next, "saml.keep_certificates", "false")
 	path := "/requests/" + c.PendingRequest().ID
 	c.FillIn(path, "edit", "name", "Renamed")
-	c.Want(path, "This request removes a certificate")
+	c.Want(path, "This request removes a certificate", "do not wait for the review")
 	wantCertificates(t, c.PendingRequest().SAMLCertificates, next)
 	c.FillIn(path, "delete", "sure", "true")
 
