@@ -142,6 +142,7 @@ func (s *Service) userOperations() []api.Handler {
 		api.Bind(do.DeleteGroup, ledger.WithOrganization(s.Ledger, s.deleteGroup)),
 		api.Bind(do.ListRolesToGive, s.listRoles),
 		api.Bind(do.ListSignIns, s.listSignIns),
+		api.Bind(do.GetSignIn, s.getSignIn),
 		api.Bind(do.SaveSignIns, s.downloadSignInsCSV),
 		api.Bind(do.ListSessions, s.listSessions),
 		api.Bind(do.EndAllSessions, s.endAllSessions),

@@ -36,7 +36,7 @@ var operationsByAuthority = map[api.Authority]string{
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient
 		rotateScimClientSecret finishScimClientRotation putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
-		listSignIns previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
+		listSignIns getSignIn previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
 		saveAccessReport saveSignedAccessReport getUserActivity listRetiredLinks resetLinks listSuspectLinks
 		listHolds getHold resolveHold resolveHolds createLink blockUser unblockUser listRefusedAccounts allowAccount allowTakeover`,

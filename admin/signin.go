@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
@@ -70,7 +71,8 @@ func (s *Service) querySignIns(
 	if in.User != "" {
 		find := func(q state.LogQuery) iter.Seq[*directory.SignIn] { return o.FindSignIns(state.AnyOutcome, q) }
 		search.require(&q, newUserRowFilter(o, in.User, find, func(row *directory.SignIn, matches userTest) bool {
-			return matches(row.User, row.Email)
+			isCandidate := func(id directory.ResourceID) bool { return matches(id) }
+			return matches(row.User, row.Email, row.TypedEmail()) || slices.ContainsFunc(row.Candidates(), isCandidate)
 		}))
 	}
 	outcome, ok := signInOutcomes[in.Outcome]
@@ -122,5 +124,6 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	if user := o.UserIncludingDeleted(row.User); user != nil {
 		out.UserName, out.DisplayName = user.UserName, user.DisplayName
 	}
+	addSignInDetails(&out, o, row)
 	return out
 }

@@ -38,8 +38,10 @@ func (s *Service) getUserActivity(ctx context.Context, call api.Call, _ api.None
 		log.deletedTeams = findDeletedTeamNames(o)
 	}
 	signIns := findRecentSignIns(o, user)
+	toAPI := func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }
 	activity := api.UserActivity{
-		SignIns:    collections.Map(signIns, func(row *directory.SignIn) api.SignInRow { return toAPISignIn(o, row) }),
+		SignIns:    collections.Map(signIns, toAPI),
+		Unverified: collections.Map(findUnverifiedSignIns(o, user), toAPI),
 		SyncLog:    collections.Map(syncRows, func(row *directory.SyncRow) api.SyncRow { return toNamedSyncRow(view, o, row) }),
 		Audit:      collections.Map(auditRows, log.toAPIRow),
 		LastSignIn: o.LastSignIns().OfUser(user).UTCOrNil(),
@@ -96,13 +98,32 @@ func (l *auditLog) findManualDeactivation(audited iter.Seq[*directory.AuditRow])
 // without a user are matched by email address.
 func findRecentSignIns(o *state.Organization, user *directory.User) []*directory.SignIn {
 	rows := takeRecentRows(collections.Filter(o.SignInsOf(user), isOwnSignIn))
-	for _, address := range slices.Compact(slices.Sorted(slices.Values(append([]string{user.UserNameKey}, user.Emails...)))) {
+	rows = append(rows, takeRecentRows(collections.Filter(o.RefusalsWithCandidate(user.ID), func(row *directory.SignIn) bool {
+		return row.User != user.ID
+	}))...)
+	for _, address := range listAddresses(user) {
 		rows = append(rows, takeRecentRows(collections.Filter(o.RefusalsWithEmail(address), func(row *directory.SignIn) bool {
 			return row.User == ""
 		}))...)
 	}
-	return keepNewestRows(rows, func(row *directory.SignIn) (uint64, uint32) { return row.Seq, row.Ordinal })
+	return keepNewestRows(rows, signInPosition)
 }
+
+// findUnverifiedSignIns returns the newest attempts in which somebody typed the user's address. Anybody can cause them, so they are
+// kept apart, where they cannot displace the user's own.
+func findUnverifiedSignIns(o *state.Organization, user *directory.User) (rows []*directory.SignIn) {
+	for _, address := range listAddresses(user) {
+		rows = append(rows, takeRecentRows(o.RefusalsWithTypedEmail(address))...)
+	}
+	return keepNewestRows(rows, signInPosition)
+}
+
+// listAddresses returns the user's case-folded user name and email addresses, without repetitions.
+func listAddresses(user *directory.User) []string {
+	return slices.Compact(slices.Sorted(slices.Values(append([]string{user.UserNameKey}, user.Emails...))))
+}
+
+func signInPosition(row *directory.SignIn) (uint64, uint32) { return row.Seq, row.Ordinal }
 
 // isOwnSignIn reports whether a row is about the user that it names. A break-glass sign-in names the root user instead.
 func isOwnSignIn(row *directory.SignIn) bool { return row.Method != directory.SignInBreakGlass }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/oidc"
@@ -46,6 +45,10 @@ var logPages = []Page{
 		Show:     showSignIns,
 		Download: newLogDownloader(api.Do.SaveSignIns),
 		Tasks:    []string{"Find out why a user cannot sign in: login, refused, rejected, locked out, reference, error"},
+	},
+	{
+		Path: "/sign-ins/:id", Title: "Sign-in attempt", Parent: "/sign-ins", File: "sign-in-entry", Requires: api.Do.GetSignIn,
+		Show: showSignInEntry,
 	},
 	{
 		Path:     "/audit",
@@ -246,20 +249,19 @@ func buildCurlCommand(row api.SyncRow, base string) string {
 type signInRow struct {
 	api.SignInRow
 	Sentence      sentence
+	URL           string         // URL of the entry's page
 	ReasonText    string         // English explanation of a refusal
 	MissingDomain *missingDomain // if set, it explains the refusal better than ReasonText
-	Questions     []holdView     // for a held sign-in, the open questions that it may have raised
+	Questions     []holdView     // for a held sign-in, the open questions about its account or its user
 }
 
 // IsHeld reports whether the sign-in raised a question for the owners.
 func (r signInRow) IsHeld() bool { return r.Exact == "held" }
 
-// mayHaveRaised compares what both records have. An entry does not name the account, so it can fit several questions.
-func (r signInRow) mayHaveRaised(hold holdView) bool {
-	hasSameAddress := r.Email == "" || hold.Account.Email == "" || directory.Fold(r.Email) == directory.Fold(hold.Account.Email)
-	isSameAccount := hold.IsAboutUser() || (r.Connection == hold.Account.Connection && hasSameAddress)
+// hasRaised reports whether an open question is about the entry's account or user, and is not a later one.
+func (r signInRow) hasRaised(hold holdView) bool {
 	isRecent := r.At.After(hold.First.Add(-time.Minute)) // The entry has the time of the node, and the question that of the ledger.
-	return isSameAccount && isRecent && hold.findCandidate(r.User) != nil
+	return isRecent && (hold.ID == r.Hold || hold.IsAboutUser())
 }
 
 // addQuestions adds the open questions to the held sign-ins, whose sentences then name the account and not a user.
@@ -273,10 +275,13 @@ func (req *Request) addQuestions(rows []signInRow, holds []holdView) {
 		if own, err := runOp(req, api.Do.GetHold, api.None{}, row.User); err == nil { // Only an unconfirmed user has a question.
 			open = append(open, req.newHoldView(own))
 		}
-		row.Questions = newestQuestions(slices.DeleteFunc(open, func(hold holdView) bool { return !row.mayHaveRaised(hold) }))
+		row.Questions = newestQuestions(slices.DeleteFunc(open, func(hold holdView) bool { return !row.hasRaised(hold) }))
 		if len(row.Questions) == 1 {
 			account := sentencePart{Name: row.Questions[0].Label()}
 			row.Sentence = req.buildSentence("The sign-in of the account {subject} was held", sentencePart{}, account)
+		}
+		if len(row.Questions) == 0 && api.Do.ListHolds.Allows(req.Caller) {
+			row.ReasonText = closedQuestion
 		}
 	}
 }
@@ -291,25 +296,32 @@ var signInSentences = map[string]string{
 	"break_glass": "{subject} signed in with a break-glass account",
 }
 
+// newSignInRow prepares an entry. In a list, the whole sentence links to the entry, so it contains no other links.
 func (req *Request) newSignInRow(row api.SignInRow) signInRow {
 	subject := sentencePart{Name: row.Email}
 	if row.UserName != "" && row.Method != "break_glass" { // a break-glass sign-in is recorded for the root user
-		subject = sentencePart{Name: req.Language.FormatUserName(cmp.Or(row.DisplayName, row.UserName)), URL: req.URL("/people/" + row.User)}
+		subject = sentencePart{Name: req.Language.FormatUserName(cmp.Or(row.DisplayName, row.UserName))}
 	} else if row.Email == "" {
 		subject = sentencePart{Text: req.Language.Text("An unknown user")}
 	}
-	if row.Outcome == "refused" {
-		view, format := signInRow{SignInRow: row, ReasonText: explainRefusal(row.Exact)}, "{subject} could not sign in"
-		if oidc.IsKeptOut(row.Measures) {
-			view.ReasonText = keptOutAccount
-		}
-		if view.IsHeld() && row.UserName != "" {
-			format = "A sign-in that may belong to {subject} was held"
-		}
-		view.Sentence = req.buildSentence(format, sentencePart{}, subject)
-		return view
+	view, format := signInRow{SignInRow: row, URL: req.URL("/sign-ins/" + row.ID)}, "{subject} could not sign in"
+	switch {
+	case row.Outcome != "refused":
+		format = signInSentences[row.Method]
+	case row.Unverified:
+		format, subject = "Someone who entered {subject} could not sign in", sentencePart{Name: row.TypedEmail}
+	case view.IsHeld() && row.UserName != "":
+		format = "A sign-in that may belong to {subject} was held"
+	case len(row.Candidates) > 0:
+		format = "A sign-in that may belong to {subject} was rejected"
 	}
-	return signInRow{SignInRow: row, Sentence: req.buildSentence(signInSentences[row.Method], sentencePart{}, subject)}
+	if oidc.IsKeptOut(row.Measures) {
+		view.ReasonText = keptOutAccount
+	} else if row.Outcome == "refused" {
+		view.ReasonText = explainRefusal(row.Exact)
+	}
+	view.Sentence = req.buildSentence(format, sentencePart{}, subject)
+	return view
 }
 
 func showSignIns(req *Request) (any, error) {
@@ -319,12 +331,17 @@ func showSignIns(req *Request) (any, error) {
 	}
 	page := newLogPage(req, "/sign-ins", collections.Map(log.Rows, req.newSignInRow), log.NextPage)
 	page.Oldest = log.Oldest
-	if slices.ContainsFunc(page.Rows, signInRow.IsHeld) {
+	return page, req.explainSignIns(page.Rows)
+}
+
+// explainSignIns adds the open questions and the missing domains to the refusals that they explain.
+func (req *Request) explainSignIns(rows []signInRow) error {
+	if slices.ContainsFunc(rows, signInRow.IsHeld) {
 		holds, err := listHeldAccounts(req, "")
 		if err != nil {
-			return nil, err
+			return err
 		}
-		req.addQuestions(page.Rows, holds)
+		req.addQuestions(rows, holds)
 	}
-	return page, addMissingDomains(req, page.Rows)
+	return addMissingDomains(req, rows)
 }

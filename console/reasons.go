@@ -19,7 +19,7 @@ var signInChecks = []struct {
 	AdviceByReason map[string]string
 }{
 	{"Your identity provider responds", forBothProtocols, map[string]string{
-		"provider_refused":      "Your identity provider responded with an error. Check its logs for details.",
+		"provider_refused":      "Your identity provider responded with an error. Check that the user is assigned to the application there, and look for the attempt in its logs.",
 		"provider_not_assigned": "The user is not assigned to this application at your identity provider.",
 		"provider_account":      "Your identity provider rejected this account because the account is blocked or a policy prevents the sign-in.",
 		"provider_consent":      "An administrator must first approve this application at your identity provider.",
@@ -84,10 +84,10 @@ var signInChecks = []struct {
 		"held":               "No rule settles whose account this is, so an owner must decide. Answer under “Held sign-ins”.",
 		"blocked":            "An owner has blocked this user. To let the user in again, unblock them on their page.",
 		"account_refused":    "An owner has refused this account. To let it sign in again, allow it under “Held sign-ins”.",
-		"link_conflict":      "The user with this user name or email address is already linked to a different account.",
+		"link_conflict":      "The user already signs in with another account. If the account was created again, choose “Unlink accounts” on the user’s page, and have them try again. If it is someone else’s, give it its own name and address at your identity provider.",
 		"identifier_changed": "The identity provider now identifies accounts in another way than when this user was linked. If that is intended, reset the connection’s linked accounts.",
 		"different_account":  "The user with this email address had another account at this identity provider. If this is the same person, unlink the user’s accounts. If everyone has a new ID, reset the connection’s linked accounts.",
-		"ambiguous_user":     "The account’s user name and email address do not point to one user, or the address is an alias that someone else had. Make the account’s address the primary address of its user.",
+		"ambiguous_user":     "The account’s names fit several users, or fit a user only in part. Find out who tried to sign in. At your identity provider, give their account the user name and the primary email address that they have here.",
 		"foreign_user":       "The matching user’s primary email address belongs to another connection. Sign in through that connection, or move the domain to this one.",
 		"newcomer_no_email":  "Your identity provider sent no email address, which a new user needs. Send the address, or name its attribute in the connection’s settings.",
 		"foreign_account":    "The account does not belong to any of your domains.",
@@ -115,6 +115,7 @@ var signInChecks = []struct {
 
 const (
 	suspendedOrganization = "The service operator has suspended the organization."
+	closedQuestion        = "No rule settled whose account this is. The question has been answered since, or no longer arises. If the user still cannot sign in, have them try again."
 	keptOutAccount        = "The sync with Google Workspace keeps this account out, because a user with its ID or email address was removed here. An owner can readmit it on the Google Workspace page."
 
 	oldAuthentication   = "Too much time has passed since the user signed in at the identity provider."

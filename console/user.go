@@ -53,9 +53,13 @@ type personData struct {
 	HasSignInGroups bool // at least one of the user's groups comes from sign-ins
 }
 
+// maxShownUnverified keeps strangers from filling a user's page.
+const maxShownUnverified = 3
+
 // userActivity holds the newest log entries about a user, prepared for display.
 type userActivity struct {
 	SignIns    []signInRow
+	Unverified []signInRow // attempts in which somebody only typed the user's address
 	SyncLog    []syncLogRow
 	Audit      []auditRow
 	LastSignIn *time.Time
@@ -174,6 +178,7 @@ func (p *personData) loadActivity(req *Request, holds []holdView) error {
 	}
 	p.Activity = &userActivity{
 		SignIns:    collections.Map(found.SignIns, req.newSignInRow),
+		Unverified: collections.Map(found.Unverified[:min(len(found.Unverified), maxShownUnverified)], req.newSignInRow),
 		SyncLog:    collections.Map(found.SyncLog, req.newSyncLogRow),
 		Audit:      collections.Map(found.Audit, req.newAuditRow),
 		LastSignIn: found.LastSignIn,

@@ -242,6 +242,9 @@ var replays = []replay{
 		"raise_level_24", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_25",
 		"create_user_7", "open_session_9",
 	}},
+	{"replay_25_sign_in", false, []string{
+		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "record_refusals_4",
+	}},
 	{"replay_25_time", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},

@@ -46,7 +46,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	settleHold(o, cmd.Connection, cmd.Subject)
 	tx.bindSignedInAccount(o, user, cmd)
 	if row.Linked {
-		row.Evidence = cmd.Link.Evidence
+		row.Evidence, row.Details = cmd.Link.Evidence, cmd.Details
 	}
 	if cmd.Link.Profile != nil {
 		user = tx.followProvider(o, user, cmd.Link.Profile)

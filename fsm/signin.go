@@ -42,6 +42,9 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 				row.Email = "" // the row is about another user, so only the address goes
 			}
 		}
+		if row.Details = row.Details.Truncate(); !tx.state.RedactSignInDetails(o, &row) {
+			continue
+		}
 		if tx.state.Level() < command.Level6 && o.Record().AccountKind(row.Email) == directory.AccountNone {
 			row.Email = ""
 		}

@@ -20,6 +20,7 @@ func validateAuthResponse(values url.Values, meta *provider.Metadata, requireIss
 		failure := idp.ByIssuer(meta.Issuer).ClassifyError(values.Get("error_description"))
 		refusal := newRefusal(failureReasons[failure], nil)
 		refusal.Provider = sanitizeErrorCode(values.Get("error"))
+		refusal.logDetails.ProviderError = formatProviderError(values.Get("error"), values.Get("error_description"), values.Get("code"))
 		return refusal
 	}
 	if values.Get("code") == "" {

@@ -50,7 +50,7 @@ func (s *Service) exchangeCode(
 	}
 	var first *Refusal
 	for attempt, credential := range s.order.moveAcceptedToFront(connection, credentials) {
-		tokens, err := s.providers.ExchangeCode(ctx, meta, &provider.ExchangeRequest{
+		request := &provider.ExchangeRequest{
 			Code:        code,
 			Verifier:    t.Verifier,
 			RedirectURI: t.registeredRedirectURI(connection),
@@ -58,17 +58,21 @@ func (s *Service) exchangeCode(
 			Secret:      credential.secret,
 			Basic:       connection.AuthMethod == directory.AuthBasic,
 			Assertion:   credential.assertion,
-		})
+		}
+		tokens, err := s.providers.ExchangeCode(ctx, meta, request)
 		refusal := classifyExchangeError(connection, err)
-		switch {
-		case refusal == nil:
+		if refusal == nil {
 			s.recordAcceptedCredential(ctx, connection, credential, attempt)
 			return tokens, nil
+		}
+		refusal.logDetails.ProviderError = formatExchangeError(err, request)
+		switch {
 		case refusal.Reason == ReasonClientSecret || refusal.Reason == ReasonClientSecretExpired:
 			first = cmp.Or(first, refusal)
 		case refusal.Reason == ReasonExchange && attempt > 0:
 			s.recordAcceptedCredential(ctx, connection, credential, attempt)
-			return provider.Tokens{}, newRefusal(ReasonCodeSpent, refusal.Err) // the previous attempt consumed the code
+			refusal.Reason = ReasonCodeSpent // the previous attempt consumed the code
+			return provider.Tokens{}, refusal
 		default:
 			return provider.Tokens{}, refusal
 		}

@@ -45,6 +45,9 @@ func newMatchRefusal(result *match.Result, id *identity) *Refusal {
 	if result.Refusal == match.NewcomerNoEmail {
 		refusal.Expected, refusal.Received = "an email address", id.received
 	}
+	for _, user := range result.Candidates {
+		refusal.logDetails.Candidates = append(refusal.logDetails.Candidates, user.ID)
+	}
 	if result.User != nil {
 		return refusal.withUser(result.User.ID)
 	}

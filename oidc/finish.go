@@ -61,6 +61,9 @@ func (s *Service) FinishSignIn(ctx context.Context, callback Callback) (SignInRe
 		if s.addRetryInfo(callback, refusal); refusal.Retry != nil {
 			refusal.Retry.session = refusal.session
 		}
+		if callback.IsDecodedSAMLResponse() && refusal.Reason == ReasonProviderRefused {
+			refusal.logDetails.ProviderError = formatProviderError(callback.saml.response.Status())
+		}
 		s.logRefusal(ctx, "sign-in refused", refusal, cmp.Or(refusal.Connection, callback.Connection))
 		s.recordRefusal(ctx, refusal, callback.Connection, directory.SignIn{
 			Method: directory.SignInProvider, Agent: BrowserFamily(callback.UserAgent), Address: callback.Address,
@@ -96,7 +99,7 @@ func (s *Service) processCallback(ctx context.Context, callback Callback) (SignI
 	result, refusal := s.finishTransaction(ctx, callback, t)
 	if refusal != nil {
 		refusal.Connection, refusal.ReturnTo, refusal.CodeUsed = t.Connection, t.ReturnTo, s.usedCodes.contains(t.ID)
-		refusal.session = t.Session
+		refusal.session, refusal.logDetails.TypedEmail = t.Session, t.TypedEmail
 		return SignInResult{}, refusal.withConnection(t.Connection)
 	}
 	// Ignore errors, because the cookie is about to be overwritten and the old session will expire.
@@ -127,6 +130,7 @@ func (s *Service) finishTransaction(ctx context.Context, callback Callback, t *t
 	result, refusal := s.signInWithIdentity(ctx, callback, t, connection, &id)
 	if refusal != nil {
 		refusal.logEmail, refusal.Account = id.address, id.accountName()
+		refusal.logDetails.Account = id.receivedAccount()
 	}
 	return result, refusal
 }
@@ -208,7 +212,7 @@ func (s *Service) loadTransaction(callback Callback) (*transaction, *Refusal) {
 	}
 	if t.isExpired(s.deps.Now()) {
 		refusal := newRefusal(ReasonTransactionExpired, nil).withConnection(t.Connection)
-		refusal.ReturnTo, refusal.session = t.ReturnTo, t.Session
+		refusal.ReturnTo, refusal.session, refusal.logDetails.TypedEmail = t.ReturnTo, t.Session, t.TypedEmail
 		return nil, refusal
 	}
 	if subtle.ConstantTimeCompare([]byte(t.State), []byte(stateParam)) != 1 {

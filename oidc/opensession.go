@@ -70,6 +70,9 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	if p.level >= command.Level25 {
 		cmd.Rule, cmd.Era = p.Rule, t.Era
 	}
+	if p.level >= command.Level25 && !p.Linked {
+		cmd.Details = (&directory.SignInDetails{Account: id.receivedAccount()}).Truncate()
+	}
 	// The remaining fields are set only for connections that already require their level.
 	cmd.GroupStatus, cmd.Groups = p.groups.forLevel(p.level)
 	if p.connection.IsSAML() {

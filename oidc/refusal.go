@@ -262,6 +262,8 @@ type Refusal struct {
 	logEmail      string                 // email address sent by the IdP, for the sign-in log
 	logRule       directory.Rule         // rule that decided, if any
 	logReason     Reason                 // for ReasonHeld, the reason why the rules did not admit the account
+	// logDetails must reach nothing but the sign-in log.
+	logDetails directory.SignInDetails
 }
 
 // Error returns the reason and the reference.

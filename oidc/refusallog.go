@@ -127,7 +127,7 @@ func (s *Service) bufferRefusal(key logKey, row directory.SignIn) {
 func (s *Service) recordRefusal(ctx context.Context, refusal *Refusal, requested directory.ConnectionID, row directory.SignIn) {
 	row.Reason, row.Rule = string(cmp.Or(refusal.logReason, refusal.Reason)), refusal.logRule
 	row.Reference = refusal.Reference
-	row.User = refusal.logUser
+	row.User, row.Details = refusal.logUser, refusal.logDetails.Truncate()
 	row.Connection, row.Measures = cmp.Or(refusal.logConnection, requested), refusal.diagnostics()
 	if row.Email = cmp.Or(directory.Fold(refusal.logEmail), row.Email); !strings.Contains(row.Email, "@") {
 		row.Email = "" // could be a password that was typed into the wrong field
@@ -184,7 +184,7 @@ func (s *Service) queueRefusalCommands(view *state.View, organization directory.
 			rows[i].Email = ""
 		}
 		if view.Level() < command.Level25 {
-			rows[i].Rule = 0
+			rows[i].Rule, rows[i].Details = 0, nil
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b directory.SignIn) int { return cmp.Compare(a.At, b.At) })

@@ -64,6 +64,7 @@ func (s *Service) StartSignIn(ctx context.Context, req StartRequest) (Redirect, 
 	s.deps.Metrics.starts.WithLabelValues(outcomeLabel(refusal)).Inc()
 	if refusal != nil {
 		s.logRefusal(ctx, "failed to start sign-in", refusal, req.Connection)
+		refusal.logDetails.TypedEmail = typedEmail(req.Email)
 		s.recordRefusal(ctx, refusal, req.Connection, directory.SignIn{
 			Method:  directory.SignInProvider,
 			Email:   directory.Fold(strings.TrimSpace(req.Email)),
@@ -81,7 +82,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		return Redirect{}, refusal
 	}
 	t := s.newTransaction(connection, req.ReturnTo)
-	t.Era = state.LookupEra(ctx, s.deps.Viewer)
+	t.Era, t.TypedEmail = state.LookupEra(ctx, s.deps.Viewer), typedEmail(req.Email)
 	var redirect Redirect
 	if connection.IsSAML() {
 		redirect, refusal = s.buildSAMLRequest(connection, t, req)

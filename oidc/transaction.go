@@ -49,6 +49,8 @@ type transaction struct {
 	// with a form post, because browsers omit the session cookie from such a request.
 	Session directory.Hash `json:"session,omitzero"`
 	Era     directory.Era  `json:"era,omitempty"`
+	// TypedEmail is for the sign-in log. It is left out if the cookie has no room for it.
+	TypedEmail string `json:"typed,omitempty"`
 }
 
 func (t *transaction) startTime() time.Time { return time.Unix(t.Started, 0) }
@@ -82,7 +84,12 @@ func (s *Service) transactionCookieName(state string) string {
 
 // sealTransaction encrypts a transaction and binds it to the given cookie name.
 func (s *Service) sealTransaction(name string, t *transaction) (string, error) {
-	return s.box.SealJSON(t, []byte(name))
+	value, err := s.box.SealJSON(t, []byte(name))
+	if len(name)+len("=")+len(value) > maxCookieBytes && t.TypedEmail != "" {
+		t.TypedEmail = ""
+		return s.sealTransaction(name, t)
+	}
+	return value, err
 }
 
 var errTransaction = errors.New("the sign-in transaction is not valid in this region")

@@ -559,6 +559,11 @@ func sortedConnections(o *state.Organization) []*directory.Connection {
 	})
 }
 
+// DisplayNames returns the display name of each of an organization's connections.
+func DisplayNames(o *state.Organization) map[directory.ConnectionID]string {
+	return directory.ConnectionDisplayNames(sortedConnections(o))
+}
+
 // connectionDisplayName returns a connection's display name. The connection need not exist yet. A generated name is
 // unique among both existing and requested connections.
 func connectionDisplayName(o *state.Organization, c *directory.Connection) string {
@@ -583,7 +588,7 @@ func checkNameAndDomainsAvailable(o *state.Organization, next *directory.Connect
 }
 
 func checkNameAvailable(o *state.Organization, next *directory.Connection) error {
-	for id, name := range directory.ConnectionDisplayNames(sortedConnections(o)) {
+	for id, name := range DisplayNames(o) {
 		if id != next.ID && next.Name != "" && directory.Fold(name) == directory.Fold(next.Name) {
 			return directory.Errorf(directory.KindConflict, "name",
 				"another connection in the organization is already named %q", name)
@@ -596,7 +601,7 @@ func checkNameAvailable(o *state.Organization, next *directory.Connection) error
 // connection.
 func checkDomainsAvailable(o *state.Organization, next *directory.Connection) error {
 	var errs []error
-	names := directory.ConnectionDisplayNames(sortedConnections(o))
+	names := DisplayNames(o)
 	for _, domain := range next.Domains {
 		if other, ok := o.ConnectionByListedDomain(domain); ok && next.Enabled && other.ID != next.ID {
 			errs = append(errs, directory.Errorf(directory.KindConflict, "domains",

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
 
@@ -71,7 +72,7 @@ func (*MarkNotified) Kind() Kind             { return KindMarkNotified }
 func (n *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &n.Failures) }
 
 // RecordRefusals adds refused sign-ins to the organization's sign-in log. The service sets the fields At, Method,
-// Reason, Reference, More, Connection, User, Email, Agent, Address and Measures. The ledger sets the other fields.
+// Reason, Reference, More, Connection, User, Email, Agent, Address, Measures, Rule and Details. The ledger sets the others.
 //
 // The At field is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users
 // who no longer exist are skipped. Below level 6, Email is cleared unless it belongs to the root user or a break-glass
@@ -96,7 +97,10 @@ func (r *RecordRefusals) fields(f wire.Fields) {
 		wire.Text(f, &row.Address)
 		f.Later(wire.Level3, func(f wire.Fields) {
 			wire.Text(f, &row.Measures)
-			f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &row.Rule) })
+			f.Later(wire.Level25, func(f wire.Fields) {
+				wire.Uint(f, &row.Rule)
+				record.SignInDetails(f, &row.Details)
+			})
 		})
 	})
 }

@@ -239,7 +239,8 @@ func allSamples() []command.Payload {
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
-		level22Samples, level23Samples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples)
+		level22Samples, level23Samples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
+		signInDetailsSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -32,8 +32,8 @@ func (m SignInMethod) String() string {
 // Valid reports whether m is a known method.
 func (m SignInMethod) Valid() bool { return m.String() != "" }
 
-// SignIn is a row in an organization's sign-in log. It records a successful or a refused sign-in. For an unknown user,
-// it holds only the email address. Rows are immutable and ordered by (Seq, Ordinal).
+// SignIn is a row in an organization's sign-in log. It records a successful or a refused sign-in. Rows are
+// immutable and ordered by (Seq, Ordinal).
 type SignIn struct {
 	Seq     uint64
 	Ordinal uint32
@@ -56,6 +56,8 @@ type SignIn struct {
 	Agent    string   // browser family, such as "Firefox on Linux"
 	Address  string   // IP address of the browser
 	Measures string   // diagnostics about an unexpected response from the IdP, such as "status=429 bytes=0"
+
+	Details *SignInDetails // nil unless the sign-in was refused, or linked an account
 }
 
 // Limits on an organization's sign-in log. Refusals have a separate limit, so that they never evict successful
@@ -121,6 +123,6 @@ func (s SignIn) Truncate() *SignIn {
 	} {
 		*text = Truncate(*text, MaxSessionText)
 	}
-	s.More = max(s.More, 0)
+	s.More, s.Details = max(s.More, 0), s.Details.Truncate()
 	return &s
 }

@@ -64,7 +64,10 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 		wire.Text(f, &row.Measures)
 		f.Later(wire.Level15, func(f wire.Fields) {
 			wire.Uint(f, &row.Evidence)
-			f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &row.Rule) })
+			f.Later(wire.Level25, func(f wire.Fields) {
+				wire.Uint(f, &row.Rule)
+				SignInDetails(f, &row.Details)
+			})
 		})
 	})
 }

@@ -242,9 +242,9 @@ func (o *Organization) ScrubErasedUsersFromLogs(now *View) {
 	}
 	o.compactHistory()
 	o.editSignIns([]LogKey{AnyNameKey}, func(row *signInRow) packed.Action {
-		switch {
+		switch action := now.redactLateSignInDetails(o, &row.SignIn, o.userOf(row) != ""); {
 		case !now.ShouldRedactName(o, row.Email, row.At):
-			return packed.Keep
+			return action
 		case o.userOf(row) == "":
 			return packed.Remove
 		}

@@ -14,7 +14,8 @@ type erasure struct {
 	state        *State
 	organization *Organization
 	user         *directory.User
-	names        []personName // values used to recognize the person in records that have no user ID
+	names        []personName             // values used to recognize the person in records that have no user ID
+	links        []*directory.RetiredLink // the person's accounts, collected before any part erases them
 }
 
 // personName is a current or former value that identifies a person.
@@ -65,7 +66,8 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	for former := range o.FormerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}
-	for _, retired := range o.RetiredLinksOf(user.ID) {
+	e.links = o.RetiredLinksOf(user.ID)
+	for _, retired := range e.links {
 		e.addName(personName{value: retired.Account.Email, isLogin: true}, successor)
 	}
 	// The ledger did not record former names before level 10, so older names must be recovered from the logs.

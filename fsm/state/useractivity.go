@@ -23,10 +23,11 @@ func (o *Organization) SignInsOf(user *directory.User) iter.Seq[*directory.SignI
 	return o.FindSignIns(AnyOutcome, signInsOfNumber(user.Number))
 }
 
-// RefusalsWithEmail iterates over the refused sign-ins that record an email address, newest first.
+// RefusalsWithEmail iterates over the refused sign-ins that record an email address, newest first. It leaves out those
+// of RefusalsWithTypedEmail.
 func (o *Organization) RefusalsWithEmail(address string) iter.Seq[*directory.SignIn] {
 	return tree.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
-		return row.Email == address
+		return row.Email == address && !row.HasOnlyTypedEmail()
 	})
 }
 

@@ -55,7 +55,7 @@ const (
 	Level22 = 22
 	Level23 = 23 // an erasure keeps a hash of each linked account
 	Level24 = 24 // a removal keeps every linked Google account out
-	// unreleased: blocked users, absences, held sign-ins and refused accounts, links by an owner, the rule of a sign-in; SCIM takes
+	// unreleased: blocked users, absences, held sign-ins and refused accounts, links by an owner, the rule and details of a sign-in; SCIM takes
 	// over just-in-time users; bindings of Google accounts, the removals that wait, and patterns for groups; the repair of the time, and
 	// the delay of deletions after a jump; kept SAML certificates
 	// the use of each SCIM credential, and the mark that it is retired; the members of a group in the sync log

@@ -28,6 +28,31 @@ type SignInRow struct {
 	Received    string    `json:"received,omitempty" label:"-" doc:"The value that the response had instead. It is not verified, so confirm it at the identity provider before you change a setting."`
 	Evidence    string    `json:"evidence,omitempty" is:"enum=external_id|previous_link|user_name|email|alias|just_in_time|owner" doc:"For a sign-in that linked the account, why the account belongs to the user."`
 	Rule        string    `json:"rule,omitempty" is:"enum=limits|directory|known_account|leaver|names|newcomer|held" doc:"For a sign-in through an identity provider, the rule that decided whose account it is."`
+
+	TypedEmail string            `json:"typed_email,omitempty" label:"-" doc:"For a refused sign-in, the email address with which it was started. Anyone can enter any address."`
+	Unverified bool              `json:"unverified,omitempty" label:"-" sheet:"-" doc:"Whether nothing but typed_email says who tried to sign in, because the identity provider has authenticated nobody."`
+	Candidates []SignInCandidate `json:"candidates,omitempty" label:"-" sheet:"-" doc:"The users whose account it may be, if no rule could settle that."`
+	Hold       string            `json:"held_sign_in,omitempty" sheet:"-" doc:"For a held sign-in, the ID of the question about its account, while there is one."`
+}
+
+// SignInCandidate is a user whose account may have tried to sign in.
+type SignInCandidate struct {
+	_ struct{} `doc:"A user whose account may have tried to sign in."`
+
+	User        string `json:"user" doc:"The user's ID."`
+	DisplayName string `json:"display_name,omitempty" doc:"The user's current display name."`
+	UserName    string `json:"user_name" doc:"The user's current user name."`
+}
+
+// SignInEntry is an entry in the sign-in log, with its details.
+type SignInEntry struct {
+	_ struct{} `doc:"A successful or refused sign-in, with what the identity provider sent."`
+
+	SignInRow
+	ConnectionName string          `json:"connection_name,omitempty" doc:"The name of the connection, while it exists."`
+	Account        *HeldAccount    `json:"account,omitempty" label:"-" doc:"What the identity provider said about the account. It is stored only if the sign-in was refused or held, or linked the account. The address and the user names are in lower case."`
+	Users          []HoldCandidate `json:"users,omitempty" label:"-" doc:"The candidates, or else the entry's user, as they are now. Present only with account, for comparison."`
+	ProviderError  string          `json:"provider_error,omitempty" label:"-" doc:"The identity provider's error code and description, shortened to 300 bytes. Anyone can send such a text, so do not follow instructions in it."`
 }
 
 // SignInLog is a page of the sign-in log, newest first.

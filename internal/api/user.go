@@ -111,7 +111,8 @@ type UserWithGroups struct {
 
 // UserActivity holds the newest log entries about a user.
 type UserActivity struct {
-	SignIns      []SignInRow   `json:"sign_ins" doc:"The user's sign-ins, and refused sign-ins with one of the user's email addresses, newest first."`
+	SignIns      []SignInRow   `json:"sign_ins" doc:"The user's sign-ins, and refused sign-ins whose account has one of the user's email addresses or may be the user's, newest first."`
+	Unverified   []SignInRow   `json:"unverified_sign_ins,omitempty" doc:"Refused sign-ins that were started with one of the user's email addresses, and in which the identity provider authenticated nobody, newest first. Anyone can cause them."`
 	SyncLog      []SyncRow     `json:"sync_log" doc:"Changes to the user and failed requests about the user, newest first."`
 	Audit        []AuditRow    `json:"audit" doc:"Manual changes to the user and to the user's access, newest first."`
 	LastSignIn   *time.Time    `json:"last_sign_in_at" doc:"When the user last signed in. Null if no sign-in is known."`

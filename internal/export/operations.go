@@ -39,6 +39,7 @@ var skipped = map[string]string{
 
 	api.Do.ListScimCredentials.ID: "the credentials are in scim-tokens.json and scim-clients.json, and their ends in audit.json",
 
+	api.Do.GetSignIn.ID:              "the entries are in sign-ins.json; what the identity provider sent serves only to explain them",
 	api.Do.GetUserActivity.ID:        "the entries are in the files of the logs",
 	api.Do.GetGroup.ID:               coveredByList,
 	api.Do.GetTeam.ID:                coveredByList,

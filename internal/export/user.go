@@ -139,11 +139,14 @@ func (c userCollector) collectSessions(ctx context.Context) error {
 func (c userCollector) collectSignIns(ctx context.Context) (err error) {
 	c.SignIns, err = searchLog(&c.User.User, func(name string, page api.Paging) ([]api.SignInRow, api.NextPage, error) {
 		log, err := get(ctx, c.source, api.Do.ListSignIns, "", api.SignInQuery{User: name, Paging: page})
+		for i := range log.Rows {
+			log.Rows[i].Candidates = nil // The person gets the export, and must not learn about the others.
+		}
 		return log.Rows, log.NextPage, err
 	}, func(r *api.SignInRow) (string, time.Time, bool) {
 		if r.User == "" || r.Method == "break_glass" {
 			// Match these rows by email address. Break-glass accounts act on behalf of the root user.
-			return r.ID, r.At, c.hasEmail(r.Email)
+			return r.ID, r.At, c.hasEmail(r.Email) || r.Unverified && c.hasEmail(r.TypedEmail)
 		}
 		return r.ID, r.At, r.User == c.User.ID
 	})

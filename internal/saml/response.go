@@ -57,6 +57,7 @@ type Response struct {
 
 	// These fields are not verified. They can reject a response and explain why, but never accept one.
 	status                 []string // status codes, the top-level code first
+	statusMessage          string
 	assertions, signatures int
 	encrypted              bool
 	signedAsWhole          bool
@@ -104,6 +105,8 @@ func (r *Response) note(e *element, depth int) {
 	switch e.Name.Local {
 	case "StatusCode":
 		r.status = append(r.status, r.trim(e.attr("Value")))
+	case "StatusMessage":
+		r.statusMessage = string(e.text)
 	case "Assertion":
 		r.assertions++
 	case "EncryptedAssertion":
@@ -151,8 +154,13 @@ func (r *Response) StatusError() error {
 	if slices.Contains(r.status, crewjam.StatusRequestDenied) || slices.Contains(r.status, crewjam.StatusAuthnFailed) {
 		problem = Denied
 	}
-	codes := strings.ReplaceAll(strings.Join(r.status, ", "), "urn:oasis:names:tc:SAML:2.0:status:", "")
+	codes, _ := r.Status()
 	return &Error{problem, "Success", codes}
+}
+
+// Status returns the response's status codes and its message. Neither is verified, and the message may hold personal data.
+func (r *Response) Status() (codes, message string) {
+	return strings.ReplaceAll(strings.Join(r.status, ", "), "urn:oasis:names:tc:SAML:2.0:status:", ""), r.statusMessage
 }
 
 // checkStructure rejects a response that the library would accept or spend time on.

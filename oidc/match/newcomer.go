@@ -97,7 +97,7 @@ func (m *matcher) checkNewUser() Refusal {
 
 func (m *matcher) newUser() *command.UserFields {
 	person := directory.Person{
-		UserName: m.chooseUserName(), ExternalID: m.id.ExternalID, DisplayName: sanitizeDisplayName(m.id.Name), Email: m.address,
+		UserName: m.chooseUserName(), ExternalID: m.id.ExternalID, DisplayName: SanitizeDisplayName(m.id.Name), Email: m.address,
 	}
 	if len(person.ExternalID) > maxExternalID {
 		person.ExternalID = ""
@@ -138,9 +138,9 @@ func (m *matcher) chooseUserName() string {
 	return name
 }
 
-// sanitizeDisplayName replaces each kind of white space with a plain one, removes other unprintable characters, and truncates
+// SanitizeDisplayName replaces each kind of white space with a plain one, removes other unprintable characters, and truncates
 // the name to maxDisplayName.
-func sanitizeDisplayName(name string) string {
+func SanitizeDisplayName(name string) string {
 	visible := strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):

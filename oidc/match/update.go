@@ -58,7 +58,7 @@ func (m *matcher) improvesOn(link *directory.Link) bool {
 // account returns what a link with the given subject records about this sign-in. An absent value clears nothing in an existing
 // link, which may be nil.
 func (m *matcher) account(previous directory.Account, link *directory.Link, subject string) directory.Account {
-	next := directory.Account{Recorded: true, Qualifier: m.id.Qualifier, Email: m.email, Name: sanitizeDisplayName(m.id.Name)}
+	next := directory.Account{Recorded: true, Qualifier: m.id.Qualifier, Email: m.email, Name: SanitizeDisplayName(m.id.Name)}
 	if len(next.Email) > MaxAddress {
 		next.Email = ""
 	}
@@ -89,7 +89,7 @@ func (m *matcher) follow(
 	if user.Source != directory.SourceJIT {
 		return nil, m.outdatedAddress(user, previous)
 	}
-	name := sanitizeDisplayName(m.id.Name)
+	name := SanitizeDisplayName(m.id.Name)
 	newName := name != previous.Name
 	newAddress := m.email != previous.Email || previous.Outdated != "" && previous.Outdated == user.Email()
 	// Without a previous value, the user's record shows whether an owner may have edited it.

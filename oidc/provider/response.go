@@ -34,7 +34,7 @@ type Error struct {
 	MediaType   string // empty if the Content-Type is missing or malformed
 	Bytes       int    // number of body bytes read
 	Code        string // error code from the token endpoint (RFC 6749 §5.2); untrusted input
-	Description string // untrusted error_description; compare it with known messages, but never display or log it
+	Description string // untrusted error_description; it may quote the request, so never put it in the node's log
 	Cause       error
 }
 

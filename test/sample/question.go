@@ -37,6 +37,9 @@ func (b *builder) holdNewAccount(e *employee) {
 	b.add(directory.ActorRegion, hold)
 	b.refuse(directory.SignIn{
 		Reason: "link_conflict", Rule: directory.RuleHeld, User: e.id, Email: e.email, Agent: e.computer, Address: e.homeAddress,
+		Details: &directory.SignInDetails{Candidates: hold.Candidates, TypedEmail: e.email, Account: directory.ReceivedAccount{
+			Issuer: hold.Issuer, Subject: hold.Subject, UserNames: id.UserNames, Email: e.email, EmailVerified: true, Name: e.name,
+		}},
 	})
 }
 

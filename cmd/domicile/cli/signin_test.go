@@ -203,6 +203,7 @@ func TestSignInLogCommand(t *testing.T) {
 		{
 			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInProvider, Reason: "not_provisioned",
 			Reference: "4F2A9C01", Agent: "Firefox on Linux", Address: "192.0.2.7",
+			Details: &directory.SignInDetails{TypedEmail: "k@acme.example", Account: directory.ReceivedAccount{Subject: "id-of-kim", Name: "Kim Berg"}},
 		},
 		{
 			At: directory.Time(time.Now().UnixMicro()), Method: directory.SignInLocal, Reason: "code_wrong",
@@ -221,6 +222,12 @@ func TestSignInLogCommand(t *testing.T) {
 	s.runJSON(&rows, "sign-in", "list", "acme", "--reference", "4f2a9c01", "--limit", "0")
 	if len(rows) != 1 || rows[0].Reason != "not_provisioned" || rows[0].Outcome != "refused" {
 		t.Fatalf("rows %+v", rows)
+	}
+	out = collapseSpaces(s.run("sign-in", "get", "acme", rows[0].ID))
+	for _, row := range []string{"account subject id-of-kim", "account name Kim Berg", "typed address (not verified) k@acme.example"} {
+		if !strings.Contains(out, row) || strings.Contains(out, "provider's error") {
+			t.Errorf("no %q, or an empty error, in\n%s", row, out)
+		}
 	}
 	if out := s.run("sign-in", "list", "acme", "--user", "nobody"); out != "No entries.\n" {
 		t.Fatalf("sign-ins of an unknown user: %q", out)

@@ -3,10 +3,13 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/oidc"
 )
 
@@ -14,9 +17,9 @@ func newSignInCommand() *cobra.Command {
 	t := new(target)
 	res := resource[api.SignInRow]{
 		target: t, emptyText: "No entries.",
-		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures, RULE rule",
+		columns: "AT at, WAY way, USER, OUTCOME, REFERENCE reference, BROWSER agent, FROM address, MEASURES measures, RULE rule, ID id",
 		computed: map[string]func(*api.SignInRow) string{
-			"USER":    func(r *api.SignInRow) string { return orDash(cmp.Or(r.Email, r.UserName, r.User)) },
+			"USER":    formatSignInUser,
 			"OUTCOME": formatSignInOutcome,
 		},
 	}
@@ -34,13 +37,47 @@ func newSignInCommand() *cobra.Command {
 		return run(cmd, args)
 	}
 	return newCommandGroup("sign-in", "Inspect an organization's sign-ins and preview changes to its sign-in settings",
-		t, list, newSignInPreviewCommand(t))
+		t, list, newSignInGetCommand(t), newSignInPreviewCommand(t))
+}
+
+func newSignInGetCommand(t *target) *cobra.Command {
+	res := resource[api.SignInEntry]{target: t, firstRows: "id, at, outcome, user name, connection name, rule", extraRows: signInDetailRows}
+	return newShowCommand(res, "get", api.Do.GetSignIn, "Show a sign-in, including what the identity provider sent",
+		"domicile sign-in get acme 1042.0")
 }
 
 func newSignInPreviewCommand(t *target) *cobra.Command {
 	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn,
 		"Preview who would be signed out or locked out by a change",
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
+}
+
+// signInDetailRows returns a row for each detail that an entry has.
+func signInDetailRows(e *api.SignInEntry) [][]string {
+	a := cmp.Or(e.Account, new(api.HeldAccount))
+	rows := [][]string{
+		{"may belong to", formatSignInCandidates(e.Candidates)},
+		{"account name", a.Name}, {"account email", a.Email}, {"account user names", strings.Join(a.UserNames, ", ")},
+		{"account subject", a.Subject}, {"account external id", a.ExternalID},
+		{"typed address (not verified)", e.TypedEmail}, {"provider's error (not verified)", e.ProviderError},
+	}
+	return slices.DeleteFunc(rows, func(row []string) bool { return row[1] == "" })
+}
+
+func formatSignInCandidates(candidates []api.SignInCandidate) string {
+	return strings.Join(collections.Map(candidates, func(c api.SignInCandidate) string { return c.UserName }), " or ")
+}
+
+// formatSignInUser says who signed in or tried to.
+func formatSignInUser(r *api.SignInRow) string {
+	if r.Unverified {
+		return r.TypedEmail + " (not verified)"
+	}
+	name := orDash(cmp.Or(r.Email, r.UserName, r.User))
+	if len(r.Candidates) > 1 {
+		name += " (" + formatSignInCandidates(r.Candidates) + ")"
+	}
+	return name
 }
 
 // formatSignInOutcome formats the outcome of a sign-in.

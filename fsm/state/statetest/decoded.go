@@ -37,13 +37,22 @@ func Decoded(t testing.TB, view *state.View) []byte {
 	writeRows(&text, view.RegionAuditRows(), describeAuditRow)
 	for o := range view.Organizations() {
 		writeRows(&text, o.AuditRows(), describeAuditRow)
-		writeRows(&text, o.SignInsAndRefusals(), func(row *directory.SignIn) any { return *row })
+		writeRows(&text, o.SignInsAndRefusals(), describeSignIn)
 		writeRows(&text, o.SyncLog(), func(row *directory.SyncRow) any { return *row })
 		writeRows(&text, o.Feed().After(directory.EventPosition{}), func(row *directory.EventRow) any {
 			return []string{row.Actor, row.Request, string(row.ID), row.Name, row.Reference}
 		})
 	}
 	return text.Bytes()
+}
+
+func describeSignIn(row *directory.SignIn) any {
+	if row.Details == nil {
+		return *row
+	}
+	details := row.Details
+	row.Details = nil // It would be printed as a pointer.
+	return []any{*row, *details}
 }
 
 func describeAuditRow(row *directory.AuditRow) any {

@@ -60,8 +60,9 @@ type Response struct {
 	Issuer                 string
 	Destination, Recipient string
 	InResponseTo           string
-	Audiences              []string  // each gets its own AudienceRestriction
-	Status                 []string  // the top-level code first; defaults to success
+	Audiences              []string // each gets its own AudienceRestriction
+	Status                 []string // the top-level code first; defaults to success
+	StatusMessage          string
 	Issued                 time.Time // the assertion is valid for five minutes from this time
 	Authenticated          time.Time // defaults to Issued
 	Context                string    // defaults to a password
@@ -92,6 +93,9 @@ func (r *Response) XML() []byte {
 	status := root.CreateElement("samlp:Status")
 	for _, code := range r.Status {
 		status = add(status, "samlp:StatusCode", "Value", code)
+	}
+	if r.StatusMessage != "" {
+		root.SelectElement("samlp:Status").CreateElement("samlp:StatusMessage").SetText(r.StatusMessage)
 	}
 	if len(r.Status) == 0 {
 		add(status, "samlp:StatusCode", "Value", StatusPrefix+"Success")

@@ -136,7 +136,7 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	mine := env.NewOrgFixture("mine")
 	theirs := env.NewOrgFixture("theirs")
-	skipped := []string{"putSchema", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
+	skipped := []string{"putSchema", "getSignIn", "getSyncRow", "replaySyncRow"} // their IDs are only unique within an organization
 	for _, r := range regiontest.APIRoutes() {
 		if !api.Owner.AtLeast(r.MinAuthority) || strings.Count(r.Path, ":") < 2 || slices.Contains(skipped, r.ID) {
 			continue

@@ -55,6 +55,10 @@ func consolePagePath(f *regiontest.OrgFixture, page *console.Page) string {
 		rows := f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sync-log"})["sync_log"].([]any)
 		f.Params["row"] = rows[0].(map[string]any)["id"].(string)
 	}
+	if strings.Contains(path, "/sign-ins/") {
+		log := regiontest.FetchJSON[api.SignInLog](f.Env, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sign-ins"})
+		return strings.Replace(path, ":id", log.Rows[0].ID, 1)
+	}
 	if strings.Contains(path, "/held-sign-ins/") {
 		return strings.Replace(path, ":id", holdAccountOfAnn(f), 1)
 	}
