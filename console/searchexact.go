@@ -82,7 +82,8 @@ func (s *exactSearch) addSignIns(req *Request) error {
 	switch row, title := log.Rows[0], req.Language.Text("Sign-ins"); {
 	case query.Reference != "":
 		s.add(searchResult{req.newSignInRow(row).Sentence.String(), title, req.URL("/sign-ins?reference=" + query.Reference)})
-	case s.Address == directory.Fold(row.Email), s.Address == directory.Fold(row.UserName): // The log also matches parts of an address.
+	// The log also matches parts of an address.
+	case s.Address == directory.Fold(row.Email), s.Address == directory.Fold(row.UserName), s.Address == row.TypedEmail:
 		filters := url.Values{"user": {s.Address}, "outcome": {query.Outcome}}
 		s.add(searchResult{req.Language.Text("Rejected sign-ins of %s", s.Address), title, req.URL("/sign-ins?" + filters.Encode())})
 	}

@@ -111,7 +111,7 @@ func (s *signInTicket) wantTexts(texts ...string) {
 // answerSamePerson follows the entry's button, and says whose account it is.
 func (s *signInTicket) answerSamePerson(name string) {
 	s.t.Helper()
-	clickAndWait(s.t, s.owner, "follow the remedy", ".banner a.primary")
+	clickAndWait(s.t, s.owner, "follow the remedy", ".banner a.button")
 	evaluateText(s.t, s.owner, `[...document.querySelectorAll("label.choice")].find((l) => l.textContent.includes("`+name+`")).click() ?? ""`)
 	clickAndWait(s.t, s.owner, "answer", `button[value="same-person"]`)
 	clickAndWait(s.t, s.owner, "confirm", `dialog[open] button[value="same-person"]`)
@@ -125,7 +125,7 @@ func TestTicket_cannotSignInBecauseNotProvisioned(t *testing.T) {
 	s.openFromLog()
 	s.wantTexts(s.address("nina")+" could not sign in", "Assign the user to the app in your identity provider", "Nina Berg", "id-of-nina", "Kestrel SSO")
 	takeScreenshots(t, s.owner, "sign-in-not-provisioned")
-	clickAndWait(t, s.owner, "follow the remedy", ".banner a.primary")
+	clickAndWait(t, s.owner, "follow the remedy", ".banner a.button")
 	awaitText(t, s.owner, s.console+"/sync-log?user=nina", "No matching entries.")
 	s.provision(s.address("nina"), "nina", "Nina Berg")
 	s.signIn("nina", "Signed in until")

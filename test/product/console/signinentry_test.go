@@ -22,7 +22,7 @@ func TestSignInPage_showsBothUsersOfAnAmbiguousAccount(t *testing.T) {
 	link := `href="/console/acme` + entry + `"`
 	c.wantText(entry, "Conflicting names", "Compare and answer", "Name C. Roe", "Email address cara@acme.example", "User name dan@acme.example",
 		"croe differs", "Rule held An owner decides")
-	c.Want(entry, `class="button primary" href="/console/acme`+question+`"`, "people/"+cara, "people/"+dan)
+	c.Want(entry, `class="button" href="/console/acme`+question+`"`, "people/"+cara, "people/"+dan)
 
 	c.confirm(question, "same-person", c.ask(question, "same-person", "candidate", c.choice(cara)))
 	for _, path := range []string{"/sign-ins", "/sign-ins?user=" + cara, "/sign-ins?user=croe", "/sign-ins?user=" + dan, "/people/" + cara, "/people/" + dan} {
@@ -79,6 +79,8 @@ func TestUserPage_keepsTypedAddressesApart(t *testing.T) {
 	for _, path := range []string{page, "/sign-ins?reference=4f2a9c01", "/sign-ins?user=nina@acme.example"} {
 		regiontest.WantTexts(t, f.OpenPage(path).Body, `href="/console/acme`+entry+`"`)
 	}
+
+	regiontest.WantMainText(t, f.OpenPage("/search?search=nina@acme.example"), "Rejected sign-ins of nina@acme.example")
 
 	f.Propose(&command.RecordRefusals{Rows: []directory.SignIn{{Method: directory.SignInProvider, Reason: "newcomer_email", Email: "nina@acme.example"}}})
 	logProviderErrors(f, "nina@acme.example", 12)
