@@ -22,29 +22,39 @@ func nameActors(view *state.View, o *state.Organization, caller api.Caller, acce
 	}
 }
 
-// findActorName returns "" if the actor has no name, or no longer exists. Only the operator learns the names of region-wide keys.
+// findActorName returns "" if the actor's name is unknown, or if the caller may not list actors of its kind. A team's administrator
+// receives a user's access too, in the response to adding a member.
 func findActorName(view *state.View, o *state.Organization, caller api.Caller, actor string) string {
+	ifAllowed := func(list api.Spec, name string) string {
+		if !list.Allows(caller) {
+			return ""
+		}
+		return name
+	}
 	if actor == directory.GoogleActor {
 		return "Google Workspace"
 	}
 	_, id, _ := strings.Cut(actor, ":")
 	if user := o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
-		return cmp.Or(user.DisplayName, user.UserName)
+		return ifAllowed(api.Do.ListUsers.Spec, cmp.Or(user.DisplayName, user.UserName))
 	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {
-		return token.Name
+		return ifAllowed(api.Do.ListScimTokens.Spec, token.Name)
 	}
 	if client, ok := o.SCIMClient(directory.SCIMClientID(id)); ok {
-		return client.Name
+		return ifAllowed(api.Do.ListScimClients.Spec, client.Name)
+	}
+	if former, ok := o.RetiredCredentialByID(id); ok {
+		return ifAllowed(api.Do.ListScimTokens.Spec, former.Name)
 	}
 	if connection, ok := o.Connection(directory.ConnectionID(id)); ok {
-		return cmp.Or(connection.Name, connection.Issuer)
+		return ifAllowed(api.Do.ListConnections.Spec, cmp.Or(connection.Name, connection.Issuer))
 	}
 	if key, ok := view.Key(o.Record().ID, directory.KeyID(id)); ok {
-		return key.Name
+		return ifAllowed(api.Do.ListOrganizationKeys.Spec, key.Name)
 	}
-	if key, ok := view.Key("", directory.KeyID(id)); ok && caller.Authority == api.Operator && len(caller.Organizations) == 0 {
-		return key.Name
+	if key, ok := view.Key("", directory.KeyID(id)); ok && len(caller.Organizations) == 0 {
+		return ifAllowed(api.Do.ListKeys.Spec, key.Name)
 	}
 	return ""
 }
