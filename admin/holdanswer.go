@@ -133,10 +133,10 @@ func (s *Service) checkReference(o *state.Organization, user *directory.User, wa
 	return nil
 }
 
-// normalizeReference also replaces the letters that people confuse with digits. A reference has none of them.
-func normalizeReference(text string) string {
-	return strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace(strings.ToUpper(text))
-}
+// referenceReplacer also replaces the letters that people confuse with digits. A reference has none of them.
+var referenceReplacer = strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1")
+
+func normalizeReference(text string) string { return referenceReplacer.Replace(strings.ToUpper(text)) }
 
 // findReusedUser returns the candidate whom SCIM has given a held account's ID, or nil. If the account is another person's, then
 // so is the SCIM record.
