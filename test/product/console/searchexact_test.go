@@ -105,6 +105,7 @@ func TestSearch_findsOnlyExactMatchesThatCallerMaySee(t *testing.T) {
 		"member":             {regiontest.AdminRequest{Session: f.Member}, ""},
 		"break-glass":        {regiontest.AdminRequest{Session: f.BreakGlass}, "connection request"},
 		"setup link":         {openSetupLink(f, `["domains"]`), ""},
+		"full setup link":    {openSetupLink(f, `["sign-in","domains","directory-sync"]`), "connection request"},
 	} {
 		for kind, search := range searches {
 			got := searchAs(env, c.caller, "/console/acme/search?search="+url.QueryEscape(search))
