@@ -97,13 +97,11 @@ func (h *credentialHealth) newCredential(id, kind string, lastUsed directory.Tim
 	return api.ScimCredential{ID: id, Kind: kind, Name: h.o.CredentialName(id), LastUsed: lastUsed.UTCOrNil(), Failures: len(h.failures[id])}
 }
 
-// judge returns the status of a credential that works. Nothing more is expected of one whose place another has taken.
+// judge returns the status of a credential that works.
 func (h *credentialHealth) judge(id string, contact directory.SyncContact) string {
 	switch {
 	case contact.LastRequest == 0:
 		return "unused"
-	case h.o.SyncContact().HasSuccessor(contact.LastRequest):
-		return "active"
 	case h.isFailing(id):
 		return "failing"
 	case contact.HasStopped(h.now) && h.view.Settings().SCIMBlockReasonFor(h.o.Record()) == directory.SCIMNotBlocked:

@@ -66,7 +66,8 @@ func (l *attentionList) checkCredentials(health *api.Health) {
 		case c.Status == "silent" && health.SyncStoppedSince == nil:
 			item := l.add(warning, "Directory sync through “%s” has stopped: it has sent no request since %s.", c.Name, l.formatDate(*c.LastUsed))
 			item.link("Open directory sync", req.URL("/directory-sync")).DismissKey = req.dismissKey("silent " + c.ID + c.LastUsed.String())
-			item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.")
+			item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.") +
+				" " + req.Language.Text("If you have replaced this credential, revoke it.")
 		}
 	}
 }

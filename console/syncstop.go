@@ -29,7 +29,7 @@ func (l *attentionList) checkSyncStop(health *api.Health) {
 		name := directory.LabelToken(c.Name, c.Hint)
 		item := l.add(urgent, rejectedCredentialTexts[[2]string{c.Kind, c.Reason}], name).link("Open directory sync", pageURL)
 		item.Detail = req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.") + " " +
-			req.Language.Text("If it should no longer sync, mark the credential as retired.")
+			req.Language.Text("If it has one already, or should no longer sync, mark the credential as retired.")
 	}
 	if since := health.SyncStoppedSince; since != nil && len(health.RejectedCredentials)+len(health.GoogleProblems) == 0 {
 		item := l.add(warning, "Directory sync has stopped: your identity provider has sent no request since %s.", l.formatDate(*since))

@@ -48,13 +48,14 @@ func TestRetiredCredential_isReportedUntilAnotherTakesItsPlace(t *testing.T) {
 		steps, reported string
 		emails          int
 	}{
-		"rotation":                    {command.Level25, "use a, use b, revoke a, reject a, use b, reject a", "", 0},
-		"rotation long after a start": {command.Level25, "use a, use b, wait, revoke a, reject a", "", 0},
-		"still sent after a rotation": {command.Level25, "use a, use b, revoke a, reject a, wait, reject a, use b", "a", 1},
-		"older of two providers":      {command.Level25, "use a, use b, use a, revoke a, reject a, use b", "a", 1},
+		"rotation":                    {command.Level25, "use a, use b, revoke a, use b", "", 0},
+		"rotation with a gap":         {command.Level25, "use a, revoke a, reject a, use b", "", 1},
+		"stray request after a gap":   {command.Level25, "use a, revoke a, use b, reject a", "", 0},
+		"still sent after a rotation": {command.Level25, "use a, revoke a, use b, reject a, wait, reject a, use b", "a", 1},
+		"older of two providers":      {command.Level25, "use a, use b, revoke a, reject a, use b", "a", 1},
 		"newer of two providers":      {command.Level25, "use a, use b, revoke b, reject b, use a, reject b, use a", "b", 1},
-		"both providers":              {command.Level25, "use a, use b, use a, revoke a, revoke b, reject a, reject b", "a b", 2},
-		"use recorded late":           {command.Level25, "use a, use b, revoke a, use a, reject a, use b", "a", 1},
+		"both providers":              {command.Level25, "use a, use b, revoke a, revoke b, reject a, reject b", "a b", 2},
+		"other provider rotates":      {command.Level25, "use a, use b, revoke a, reject a, use c, wait, reject a", "a", 1},
 		"repaired":                    {command.Level25, "use a, use b, revoke b, reject b, wait, reject b, use c", "", 1},
 		"marked":                      {command.Level25, "use a, revoke a, reject a, mark a, reject a", "", 1},
 		"marked beforehand":           {command.Level25, "use a, revoke a, mark a, mark a, wait, reject a", "", 0},

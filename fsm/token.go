@@ -157,10 +157,7 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	}
 	token, ok := o.Token(use.ID)
 	at := min(use.At, tx.now)
-	if !ok {
-		return touchRetiredToken(tx, o, use.ID, at)
-	}
-	if at <= token.LastUsed {
+	if !ok || at <= token.LastUsed {
 		return false
 	}
 	if o, ok = tx.state.WritableOrganization(use.Organization); !ok {
@@ -191,19 +188,4 @@ func touchSCIMClient(o *state.Organization, client *directory.SCIMClient, at dir
 	next, contact := *client, client.Contact().WithRequest(at)
 	next.LastUsed, next.Days = contact.LastRequest, contact.Days
 	state.SCIMClients.Put(o, &next)
-}
-
-// touchRetiredToken records a use that a node had buffered when the token was revoked. That use may be the only evidence that the
-// token was used beside another one.
-func touchRetiredToken(tx *txn, o *state.Organization, id directory.TokenID, at directory.Time) bool {
-	old, ok := o.RetiredCredentialByID(string(id))
-	if !ok || old.Created == 0 || at <= old.LastUsed {
-		return false
-	}
-	if o, ok = tx.state.WritableOrganization(old.Organization); ok {
-		next := *old
-		next.LastUsed = at
-		state.RetiredCredentials.Put(o, &next)
-	}
-	return ok
 }

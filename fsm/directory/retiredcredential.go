@@ -58,7 +58,7 @@ type RetiredCredential struct {
 	IsMarked  bool // an owner has marked the credential as retired
 }
 
-// RotationGrace is how long an identity provider may still send a credential after another has taken its place.
+// RotationGrace is how long an identity provider may still send a credential after the first request with its successor.
 const RotationGrace = 15 * 60 * Time(1_000_000)
 
 // OwnerID returns the ID under which owners know the credential: that of its OAuth client, if it has one.
@@ -72,8 +72,8 @@ func (c *RetiredCredential) IsReported(contact SyncContact, clientUsed Time) boo
 		return false
 	case c.Created == 0: // Nothing is known about its use, so any valid request may be its identity provider's.
 		return c.LastRejected > contact.LastRequest
-	case contact.HasSuccessor(max(c.Created, c.LastUsed)):
-		return c.LastRejected > max(c.Retired, contact.NewestFirstUse)+RotationGrace
+	case contact.NewestFirstUse > c.Retired: // A credential that was in use before this one's end may be another identity provider's.
+		return c.LastRejected > contact.NewestFirstUse+RotationGrace
 	}
 	return true
 }

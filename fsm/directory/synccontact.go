@@ -23,10 +23,6 @@ type SyncContact struct {
 	NewestFirstUse Time // the last time that a bearer token or an OAuth client made its first request
 }
 
-// HasSuccessor reports whether another credential has taken the place of one that was last used at the given time. Credentials
-// that were used side by side belong to different identity providers.
-func (c SyncContact) HasSuccessor(lastUsed Time) bool { return c.NewestFirstUse > lastUsed }
-
 // WithRequest returns the contact after a request with a valid token. An identity provider stays regular until it has been silent
 // for SyncSilence, so a short outage does not hide a later stop.
 func (c SyncContact) WithRequest(at Time) SyncContact {

@@ -83,8 +83,8 @@ func TestSecondSCIMCredential_comesWithWarning(t *testing.T) {
 func TestRejectedToken_isNotHiddenByAnotherUntilItIsRetired(t *testing.T) {
 	f := withoutSCIMCredentials(regiontest.NewAdminEnv(t).NewOrgFixture("acme"))
 	parent, subsidiary := newSCIMSender(f, "Parent"), newSCIMSender(f, "Subsidiary")
-	parent.list(http.StatusOK)
 	subsidiary.createUser("Hal Heron")
+	parent.list(http.StatusOK)
 	retire := regiontest.AdminRequest{Method: "POST", Path: f.Path + "/scim-credentials/" + subsidiary.id + "/retire"}
 	f.Env.MustDo(http.StatusConflict, retire)
 	subsidiary.revoke()
@@ -113,8 +113,8 @@ func TestTokenRotation_endsWithoutWarningDespiteStrayRequests(t *testing.T) {
 	old := newSCIMSender(f, "Okta")
 	old.createUser("Hal Heron")
 	next := newSCIMSender(f, "Okta")
-	next.createUser("Ida Ibis")
 	old.revoke()
+	next.createUser("Ida Ibis")
 	old.list(http.StatusUnauthorized)
 	old.list(http.StatusUnauthorized)
 	regiontest.WantTexts(t, overview(f), "!has stopped")
@@ -144,9 +144,10 @@ func TestFailingAndSilentToken_areNotHiddenByAnother(t *testing.T) {
 	regiontest.WantTexts(t, overview(f), "!is failing")
 
 	f.Env.Ledger.Advance(72 * time.Hour)
-	parent.list(http.StatusOK)
+	parent.revoke()
+	newSCIMSender(f, "Parent").list(http.StatusOK)
 	f.Owner, _ = f.OpenLocalSession("root@acme.example", "")
-	regiontest.WantTexts(t, overview(f), "through “Subsidiary” has stopped", "!through “Parent”")
+	regiontest.WantTexts(t, overview(f), "through “Subsidiary” has stopped", "!through “Parent")
 }
 
 func TestOAuthClient_isNamedAndJudgedBeyondItsAccessTokens(t *testing.T) {

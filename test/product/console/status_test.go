@@ -60,7 +60,6 @@ func TestSyncStatus_isTheSameOnOverviewAndItsPage(t *testing.T) {
 	wantSyncStatus(t, f, "Paused")
 	updateOrganization(f, `{"scim_paused":false}`)
 	f.ProvisionUser("sam")
-	listUsersWith(f, token, http.StatusOK) // Otherwise, the token that provisioned Sam would have taken this one's place.
 	f.Env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: f.Path + "/scim-tokens/" + id})
 	listUsersWith(f, token, http.StatusUnauthorized)
 	wantSyncStatus(t, f, "Stopped")
