@@ -219,10 +219,19 @@ func resolveOrganizationMentions(
 				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})
 			} else if name, ok := deletedTeams[word]; ok {
 				mentions = append(mentions, api.Mention{ID: word, Kind: "deleted_team", Name: name})
+			} else if former, ok := o.RetiredCredentialByID(word); ok && former.Name != row.Detail { // The entry does not name it itself.
+				mentions = append(mentions, api.Mention{ID: word, Kind: kindOfFormerCredential(former), Name: former.Name})
 			}
 		}
 	}
 	return mentions
+}
+
+func kindOfFormerCredential(c *directory.RetiredCredential) string {
+	if c.Kind == directory.CredentialClientSecret {
+		return "client"
+	}
+	return "token"
 }
 
 // lookupKindAndName returns the kind and name of the resource with the given ID. The kind is empty if there is no such
@@ -255,12 +264,6 @@ func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind
 	}
 	if client, ok := o.SCIMClient(directory.SCIMClientID(id)); ok {
 		return "client", client.Name
-	}
-	if former, ok := o.RetiredCredentialByID(id); ok {
-		if former.Kind == directory.CredentialClientSecret {
-			return "client", former.Name
-		}
-		return "token", former.Name
 	}
 	if key, ok := view.Key(o.Record().ID, directory.KeyID(id)); ok {
 		return "key", key.Name

@@ -142,7 +142,7 @@ func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.Sync
 	}
 	out.Added, out.Removed = toAPISyncMembers(o, row.Added), toAPISyncMembers(o, row.Removed)
 	if directory.IsProviderActor(row.Actor) && row.Actor != directory.GoogleActor {
-		out.ActorName = nameSender(o, out.Credential)
+		out.ActorName = findProviderName(o)
 	} else if _, id, ok := strings.Cut(row.Actor, ":"); ok {
 		_, out.ActorName = lookupKindAndName(view, o, id)
 	}
@@ -159,18 +159,6 @@ func toSyncRowWithDocument(view *state.View, o *state.Organization, row *directo
 		out.Mentions = findRequestMentions(o, row)
 	}
 	return out
-}
-
-// nameSender returns the name of whoever sent a SCIM request, given the name of its credential, which is empty if it is unknown.
-func nameSender(o *state.Organization, credential string) string {
-	switch principal := o.Record().PrincipalName(); {
-	case credential == "":
-		return findProviderName(o)
-	case principal == directory.DefaultPrincipal, principal == credential:
-		return credential
-	default:
-		return principal + " · " + credential
-	}
 }
 
 // findProviderName returns the name of the identity provider that sends SCIM requests, or "" if it is unknown. SCIM

@@ -129,7 +129,7 @@ type syncLogRow struct {
 
 // newSyncLogRow prepares an entry for a list. The whole sentence links to the entry, so it contains no other links.
 func (req *Request) newSyncLogRow(row api.SyncRow) syncLogRow {
-	actor := req.newNamedActorView(row.Actor, row.ActorName)
+	actor := req.newNamedActorView(row.Actor, nameSender(&row))
 	actor.URL = ""
 	if row.Transition != "" && slices.Equal(row.Changes, []string{"active"}) { // the sentence says so
 		row.Changes = nil
@@ -181,7 +181,7 @@ func showSyncRow(req *Request) (any, error) {
 		return nil, err
 	}
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})
-	actor := req.newNamedActorView(row.Actor, row.ActorName)
+	actor := req.newNamedActorView(row.Actor, nameSender(&row))
 	return syncRowData{
 		syncLogRow:    syncLogRow{SyncRow: row, Sentence: req.describeSyncRow(&row, actor, req.syncResourceURL(&row))},
 		Document:      indentJSON(row.Document),

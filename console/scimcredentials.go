@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -43,6 +44,18 @@ var retireSCIMCredential = withConfirmation(confirmPrompt{
 	Title: "Mark “%s” as retired?", Button: "Mark as retired",
 	Text: "Requests that still use it are rejected without a warning. Do this only if no user depends on the identity provider that sends them, because users who leave would keep their access.",
 }, newButtonAction(api.Do.RetireScimCredential, Result{Text: "The credential was marked as retired."}, "id"))
+
+// nameSender returns the name of whoever made the request of a sync log entry. An identity provider is named by its credential,
+// after the name that the owner has set for it.
+func nameSender(row *api.SyncRow) string {
+	switch {
+	case row.Credential == "":
+		return row.ActorName
+	case row.Principal == directory.DefaultPrincipal, row.Principal == row.Credential:
+		return row.Credential
+	}
+	return row.Principal + " · " + row.Credential
+}
 
 // lookupCredentialName returns the name of an identity provider's credential, or "" if it is unknown or the caller may not read it.
 func (req *Request) lookupCredentialName(actor string) string {

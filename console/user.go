@@ -189,7 +189,7 @@ func (p *personData) loadActivity(req *Request, holds []holdView) error {
 		p.Activity.Refusal = &rows[0]
 	}
 	if d := found.Deactivation; d != nil {
-		actor := req.describeActor(req.newNamedActorView(d.Actor, d.ActorName))
+		actor := req.describeActor(req.newNamedActorView(d.Actor, cmp.Or(req.lookupCredentialName(d.Actor), d.ActorName)))
 		p.StatusCause = &datedSentence{req.buildSentence(userDeactivated, actor, sentencePart{Name: p.Name()}), d.At}
 	}
 	return addMissingDomains(req, p.Activity.SignIns)

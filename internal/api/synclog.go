@@ -28,7 +28,7 @@ type SyncRow struct {
 	ResourceID  string          `json:"resource_id,omitempty"`
 	Name        string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
 	DisplayName string          `json:"display_name,omitempty" label:"-" sheet:"-" doc:"The user's current display name. Present only while the user exists or can be restored."`
-	ActorName   string          `json:"actor_name,omitempty" label:"-" sheet:"-" doc:"The name of the user, API key or SCIM credential that made the request, if it is known. If the organization has set scim_principal, that name precedes the credential's."`
+	ActorName   string          `json:"actor_name,omitempty" label:"-" sheet:"-" doc:"The name of the user, API key or identity provider that made the request, if it is known."`
 	Transition  string          `json:"transition,omitempty" sheet:"-" is:"enum=deactivated|reactivated|converted_to_scim|converted_to_manual" doc:"How the request changed the user's status or source, if it did."`
 	Outcome     string          `json:"outcome" is:"enum=ok|failed|noop" doc:"The result of the request. The value is \"ok\" if the request made a change, \"failed\" if it failed, or \"noop\" if there was nothing to change."`
 	Status      int             `json:"status,omitempty" doc:"The HTTP status of a failed request."`

@@ -173,7 +173,7 @@ func TestUserPage_explainsWhyUserCannotSignIn(t *testing.T) {
 	for i := range 12 { // later changes push the deactivation out of the recent history
 		f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina@acme.example", fmt.Sprint("Nina ", i), false))
 	}
-	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Entra ID · Live deactivated Nina 11 (", "!created Nina")
+	regiontest.WantMainText(t, f.OpenPage(page), "This user cannot sign in. Live deactivated Nina 11 (", "!created Nina")
 
 	_, administrator := signInAdministrator(f)
 	regiontest.WantMainText(t, openPageAs(f, administrator, page), "The user is deactivated.", "Groups Finance", "!Entra ID",

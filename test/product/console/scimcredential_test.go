@@ -180,3 +180,22 @@ func TestOAuthClient_isNamedAndJudgedBeyondItsAccessTokens(t *testing.T) {
 	f.Owner, _ = f.OpenLocalSession("root@acme.example", "")
 	regiontest.WantMainText(t, f.OpenPage("/audit"), "deleted the OAuth client Ping", "!"+id)
 }
+
+func TestLogsOfRevokedToken_keepTheirReleasedFields(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	updateOrganization(f, `{"scim_principal":"Okta"}`)
+	idp := newSCIMSender(f, "Live")
+	idp.createUser("Hal Heron")
+	idp.revoke()
+	newest := func(path, list string) map[string]any {
+		return f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + path})[list].([]any)[0].(map[string]any)
+	}
+	if row := newest("/sync-log", "sync_log"); row["actor_name"] != "Okta" || row["credential"] != "Live" {
+		t.Errorf("the sync log has %v", row)
+	}
+	if row := newest("/audit", "audit"); row["event"] != "token.revoked" || row["detail"] != "Live" || len(row["mentions"].([]any)) != 0 {
+		t.Errorf("the audit log has %v", row)
+	}
+	regiontest.WantMainText(t, f.OpenPage("/sync-log"), "Okta · Live created Hal Heron")
+	regiontest.WantMainText(t, f.OpenPage("/audit"), "revoked the SCIM token Live")
+}
