@@ -338,3 +338,18 @@ func TestFailureNotifier_listsFailedDeactivations(t *testing.T) {
 		t.Errorf("%s\n%s", l.Subject, l.Body)
 	}
 }
+
+func TestFailureNotifier_namesCredential(t *testing.T) {
+	env := newTestEnv(t)
+	defer env.startMailServer()()
+	env.createOrganization("acme", "rosa@acme.example")
+	env.MustApply("acme", &command.CreateSCIMClient{ID: "ping", Name: "Subsidiary", SecretHash: directory.Hash{1}})
+	env.addFailures("acme", directory.SyncRow{Actor: "client:ping"})
+	f := &failureNotifier{Deps: env.deps()}
+	env.runNotifier(f)
+	env.Advance(time.Minute)
+	env.runNotifier(f)
+	if emails := env.sink.Messages(); len(emails) != 1 || !strings.Contains(emails[0].Body, "Subsidiary") {
+		t.Errorf("the emails do not name the credential: %v", emails)
+	}
+}
