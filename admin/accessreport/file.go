@@ -20,7 +20,7 @@ type File struct {
 	Signature []byte // nil unless the report came in a ZIP file that has one
 }
 
-// ReadFile reads a CSV file, or a ZIP file that contains one.
+// ReadFile reads a CSV file, or a ZIP file that contains one. It refuses a ZIP file with other files, which would seem to be signed too.
 func ReadFile(in io.Reader) (File, error) {
 	content, err := readLimited(in)
 	if err != nil || !bytes.HasPrefix(content, []byte("PK\x03\x04")) {
@@ -30,20 +30,33 @@ func ReadFile(in io.Reader) (File, error) {
 	if err != nil {
 		return File{}, errors.New("the ZIP file is incomplete or damaged; download the report again")
 	}
-	reports := slices.DeleteFunc(slices.Clone(archive.File), func(f *zip.File) bool {
-		return path.Ext(f.Name) != ".csv" || strings.HasPrefix(f.Name, "__MACOSX/") // macOS adds these when it packs files.
-	})
-	if len(reports) != 1 {
-		return File{}, fmt.Errorf("the file contains %d CSV files instead of one; if it is a spreadsheet, save it as CSV", len(reports))
+	files := slices.DeleteFunc(slices.Clone(archive.File), isFolderMetadata)
+	i := slices.IndexFunc(files, func(f *zip.File) bool { return path.Ext(f.Name) == ".csv" })
+	if i < 0 {
+		return File{}, errors.New("the file contains no CSV file; if it is a spreadsheet, save it as CSV")
 	}
 	var file File
-	if file.CSV, err = unpack(reports[0]); err != nil {
-		return File{}, err
+	report := files[i]
+	for _, f := range files {
+		switch {
+		case f == report:
+			file.CSV, err = unpack(f)
+		case f.Name == report.Name+SignatureSuffix && file.Signature == nil:
+			file.Signature, err = unpack(f)
+		default:
+			err = fmt.Errorf("the ZIP file contains %q besides the report and its signature; use the ZIP file that you downloaded", f.Name)
+		}
+		if err != nil {
+			return File{}, err
+		}
 	}
-	if i := slices.IndexFunc(archive.File, func(f *zip.File) bool { return f.Name == reports[0].Name+SignatureSuffix }); i >= 0 {
-		file.Signature, err = unpack(archive.File[i])
-	}
-	return file, err
+	return file, nil
+}
+
+// isFolderMetadata reports whether an entry was added by a program that packed an unpacked report again, as macOS does.
+func isFolderMetadata(f *zip.File) bool {
+	name := path.Base(f.Name)
+	return strings.HasSuffix(f.Name, "/") || name == ".DS_Store" || strings.HasPrefix(name, "._")
 }
 
 func unpack(f *zip.File) ([]byte, error) {

@@ -1,6 +1,7 @@
 package accessreport
 
 import (
+	"archive/zip"
 	"bytes"
 	"encoding/binary"
 	"errors"
@@ -153,6 +154,27 @@ func TestWriteSigned_leavesNoReadableFileAfterAFailure(t *testing.T) {
 	packed, err := writeWithoutSignature(text.String(), io.ErrClosedPipe)
 	if _, readErr := ReadFile(bytes.NewReader(packed)); !errors.Is(err, io.ErrClosedPipe) || readErr == nil {
 		t.Errorf("writing %d bytes returned %v, and reading them %v", len(packed), err, readErr)
+	}
+}
+
+func TestReadFile_rejectsFilesThatTheSignatureDoesNotCover(t *testing.T) {
+	for other, isAccepted := range map[string]bool{
+		"q1/": true, "q1/.DS_Store": true, "__MACOSX/q1/._report.csv": true,
+		"q1/report.csv": false, "q1/report.CSV": false, "q1/report.xlsx": false, "q1/report.csv.sig": false, "__MACOSX/report.csv": false,
+	} {
+		var packed bytes.Buffer
+		archive := zip.NewWriter(&packed)
+		for _, name := range []string{"q1/report.csv", "q1/report.csv.sig", other} {
+			if _, err := archive.Create(name); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := archive.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ReadFile(&packed); (err == nil) != isAccepted {
+			t.Errorf("with %s: %v", other, err)
+		}
 	}
 }
 
