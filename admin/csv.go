@@ -10,6 +10,7 @@ import (
 	"iter"
 	"math"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,6 +112,9 @@ func escapeCSVText(text string) string {
 // escapeCSVName is like escapeCSVText, but also protects a name that a spreadsheet would turn into a date, a time, an amount or a truth
 // value, such as the teams "3-4" and "May 2030".
 func escapeCSVName(name string) string {
+	if strings.ContainsAny(name, ";\t\r\n") {
+		name = formulaAfterSeparator.ReplaceAllString(name, "$1'$2")
+	}
 	if escaped := escapeCSVText(name); escaped != name {
 		return escaped
 	}
@@ -121,6 +125,10 @@ func escapeCSVName(name string) string {
 	}
 	return name
 }
+
+// formulaAfterSeparator matches where a formula would start in a spreadsheet that splits lines at semicolons or tabs, as Excel does in
+// German. Quotes do not prevent that, because such a spreadsheet finds them in the middle of a cell.
+var formulaAfterSeparator = regexp.MustCompile(`([;\t\r\n])([ "]*[-=+@＝＋－＠])`)
 
 // The words that spreadsheets recognize in values, in the console's languages.
 var (

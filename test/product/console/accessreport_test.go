@@ -208,6 +208,22 @@ func TestAccessReport_keepsNamesTextInSpreadsheets(t *testing.T) {
 	}
 }
 
+func TestAccessReport_hasNoFormulaForSpreadsheetsThatSplitAtSemicolons(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	names := map[string]string{"Bob;=1+1;": "Bob;'=1+1;", `Cy; "@sum";+1`: `Cy;' "@sum";'+1`, "Stone; Bob": "Stone; Bob"}
+	for name := range names {
+		f.MustSendSCIM("POST", "/Users", fmt.Sprintf(`{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":%q,"displayName":%q}`, name[:2], name))
+	}
+	_, report := readAccessReport(f)
+	for _, cells := range [][]string{readCSVColumn(t, report, "name"), readCSVColumn(t, f.OpenPage("/people.csv").Body, "display_name")} {
+		for _, want := range names {
+			if !slices.Contains(cells, want) {
+				t.Errorf("%q is not in %q", want, cells)
+			}
+		}
+	}
+}
+
 func TestAccessReport_hasNothingOfErasedUsersOrWithheldAttributes(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f := env.NewOrgFixture("acme")
