@@ -26,7 +26,7 @@ func ReportRows(view *state.View, o *state.Organization, now directory.Time) ite
 				return
 			}
 		}
-		if yieldAll(slices.Concat(r.localAccountRows(), r.keyRows(), r.machineClientRows())) {
+		if yieldAll(slices.Concat(r.localAccountRows(), r.keyRows(), r.machineClientRows(), r.scimCredentialRows())) {
 			yield(accessreport.NewLastRow(string(o.Record().ID), o.Record().Name, now.UTC(), count))
 		}
 	}
@@ -160,6 +160,25 @@ func (r *reporter) machineClientRows() (rows []accessreport.Row) {
 			Permissions: strings.Join(permissions, " "), GrantedBy: r.actorName(client.Actor),
 			Since: formatTime(client.Created, accessreport.Unknown), LastSignIn: accessreport.Unknown, // Issuing a token writes nothing.
 		})
+	}
+	return rows
+}
+
+// scimCredentialRows returns the rows of the tokens and OAuth clients with which an identity provider controls users and groups.
+func (r *reporter) scimCredentialRows() (rows []accessreport.Row) {
+	add := func(kind, id string, created, expires directory.Time, lastUse string) {
+		rows = append(rows, accessreport.Row{
+			Kind: kind, ID: id, Name: r.o.CredentialName(id), Status: "active", Permissions: "all users and groups",
+			Since: formatTime(created, accessreport.Unknown), Until: formatTime(expires, ""), LastSignIn: lastUse,
+		})
+	}
+	for token := range r.o.TokensOf(directory.TokenBearer, "") {
+		if !token.Expired(r.now) {
+			add(accessreport.KindSCIMToken, string(token.ID), token.Created, token.Expires, formatTime(token.LastUsed, accessreport.Never))
+		}
+	}
+	for client := range r.o.SCIMClients() { // A client has no expiry, because its tokens can outlive its secret.
+		add(accessreport.KindSCIMClient, string(client.ID), client.Created, 0, formatTime(client.LastUsed, accessreport.Unknown))
 	}
 	return rows
 }

@@ -40,6 +40,8 @@ const (
 	KindAPIKey        = "api_key"
 	KindSetupLink     = "setup_link"
 	KindMachineClient = "machine_client"
+	KindSCIMToken     = "scim_token"
+	KindSCIMClient    = "scim_client"
 	KindReport        = "report" // the last row; see NewLastRow
 )
 

@@ -72,16 +72,20 @@ func TestAccessReport_listsEveryKindOfAccountOfOneOrganization(t *testing.T) {
 	f.OpenLocalSession("help@acme.example", "")
 
 	rows, text := readAccessReport(f)
-	var got []string
+	var got, kinds []string
 	for _, row := range rows {
+		kinds = append(kinds, row.Kind)
 		got = append(got, strings.Join([]string{row.Kind, row.Account(), row.Status, row.Role, row.EffectiveRole, row.Permissions}, "|"))
 	}
 	slices.Sort(got)
+	slices.Sort(kinds)
 	if want := []string{
 		"api_key|x|active|||people:read", "break_glass|help@acme.example|active|||sign-in settings",
 		"machine_client|x|active|||https://api.acme.example read",
 		"root_user|root@acme.example|active|member|owner|", "root_user|root@acme.example|active|owner|owner|",
-	}; len(got) != 9 || !slices.Equal(got[:5], want) || !strings.HasPrefix(got[5], "setup_link|") || strings.Contains(text, string(other.ID)) {
+		"scim_client|x|active|||all users and groups",
+	}; len(got) < 6 || !slices.Equal(got[:6], want) || !slices.Equal(kinds[6:], []string{"scim_token", "scim_token", "setup_link", "user", "user", "user"}) ||
+		strings.Contains(text, string(other.ID)) {
 		t.Errorf("the rows are %q", got)
 	}
 	if row := findReportRow(f, ann, "grant"); row.Since != now || row.Until != until || row.GrantedBy != "root@acme.example" {
@@ -92,6 +96,7 @@ func TestAccessReport_listsEveryKindOfAccountOfOneOrganization(t *testing.T) {
 	}
 	for id, want := range map[string]string{
 		leaver: "never", "help@acme.example": now, f.Params["key"]: "never", f.Params["machine"]: "unknown",
+		f.Params["token"]: "never", f.Params["client"]: "unknown",
 	} {
 		if row := findReportRow(f, id, ""); row.LastSignIn != want {
 			t.Errorf("%s last signed in at %s, want %s", row.Account(), row.LastSignIn, want)
