@@ -113,6 +113,19 @@ func TestLastSignIn_isFilledFromTheLogInBoundedSteps(t *testing.T) {
 	check()
 }
 
+func TestLastSignIn_isTheSameFromASearchAndFromAScanOfTheLog(t *testing.T) {
+	l := newLedgerAtLevel(t, command.Level24, 3)
+	l.signInLater(0, 0)
+	want := []directory.Time{l.signInLater(0, 1), l.signInLater(1, 2), 0}
+	o := l.organization("acme")
+	last := o.LastSignIns()
+	for i := range 1000 { // The first lookups search, and the others use a scan.
+		if got := last.OfUser(o.UserIncludingDeleted(userID(i % 3))); got != want[i%3] {
+			t.Fatalf("lookup %d returned %d, want %d", i, got, want[i%3])
+		}
+	}
+}
+
 func TestLastSignIn_isFilledForFewOrganizationsInEachEntry(t *testing.T) {
 	l := newLedgerAtLevel(t, command.Level24, 0)
 	for i := range 40 {

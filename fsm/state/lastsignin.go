@@ -163,20 +163,40 @@ func (o *Organization) signInLogStart() directory.Time {
 	return directory.Never
 }
 
-// LastSignIns tells when the accounts of an organization last signed in.
+// LastSignIns tells when the accounts of an organization last signed in. It is not safe for concurrent use.
 type LastSignIns struct {
-	o      *Organization
-	since  directory.Time                   // no sign-in after this time is missing
-	logged map[signInAccount]directory.Time // nil if the table is complete
+	o          *Organization
+	since      directory.Time // no sign-in after this time is missing
+	isComplete bool           // whether the table has everything that the log has
+
+	searches int
+	logged   map[signInAccount]directory.Time // nil until the log has been scanned
 }
 
-// LastSignIns returns the organization's last sign-ins. It takes constant time, except below level 25 and until the log has been read
-// into the table. Then it scans the log.
+// maxSignInSearches is the number of users for whom the log's index is searched. For more, one scan of the log is cheaper.
+const maxSignInSearches = 100
+
+// LastSignIns returns the organization's last sign-ins. Below level 25, and until the table has been filled, they come from the log.
 func (o *Organization) LastSignIns() *LastSignIns {
 	if since, ok := signInCoverage.first(o); ok {
-		return &LastSignIns{o: o, since: *since}
+		return &LastSignIns{o: o, since: *since, isComplete: true}
 	}
-	l := &LastSignIns{o: o, since: o.signInLogStart(), logged: make(map[signInAccount]directory.Time)}
+	return &LastSignIns{o: o, since: o.signInLogStart()}
+}
+
+// searchLastSignIn returns the time of a user's newest sign-in in the log, or 0.
+func (o *Organization) searchLastSignIn(user directory.Number) directory.Time {
+	for row := range signInFormat.NewestFirst(signInsOfNumber(user), o.signIns[Succeeded]) {
+		if row.Method != directory.SignInBreakGlass {
+			return row.At
+		}
+	}
+	return 0
+}
+
+// scanLastSignIns returns the time of each account's newest sign-in in the log.
+func (o *Organization) scanLastSignIns() map[signInAccount]directory.Time {
+	logged := make(map[signInAccount]directory.Time)
 	var root directory.Number
 	if user, ok := o.RootUser(); ok {
 		root = user.Number
@@ -184,14 +204,14 @@ func (o *Organization) LastSignIns() *LastSignIns {
 	mayBeNew := func(f *packed.Fields) bool {
 		var account signInAccount
 		packed.Uint(f, &account.user)
-		return account.user == root || l.logged[account] == 0
+		return account.user == root || logged[account] == 0
 	}
 	for row := range signInFormat.NewestFirst(LogQuery{Match: mayBeNew}, o.signIns[Succeeded]) {
-		if account, exists := o.accountOf(row); exists && l.logged[account] == 0 {
-			l.logged[account] = row.At
+		if account, exists := o.accountOf(row); exists && logged[account] == 0 {
+			logged[account] = row.At
 		}
 	}
-	return l
+	return logged
 }
 
 // OfUser returns the time of a user's last sign-in, or 0 if none is known.
@@ -211,6 +231,15 @@ func (l *LastSignIns) Covers(created directory.Time) bool { return created > l.s
 func (l *LastSignIns) of(account signInAccount) directory.Time {
 	if last, ok := lastSignIns.get(l.o, &lastSignIn{signInAccount: account}); ok {
 		return last.at
+	}
+	switch {
+	case l.isComplete:
+		return 0
+	case account.user != 0 && l.searches < maxSignInSearches:
+		l.searches++
+		return l.o.searchLastSignIn(account.user)
+	case l.logged == nil:
+		l.logged = l.o.scanLastSignIns()
 	}
 	return l.logged[account]
 }
