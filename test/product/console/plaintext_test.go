@@ -29,8 +29,10 @@ var (
 	// bareID does not match a part of a URL.
 	bareID             = regexp.MustCompile(`.{0,60}[^/0-9a-f]` + idPattern + `\b`)
 	recommendedCommand = regexp.MustCompile(`.{0,60}\bdomicile [a-z]+`)
-	pageLink           = regexp.MustCompile(`<a [^>]*href="([^"#]+)`)
-	variablePart       = regexp.MustCompile(idPattern + `|[0-9.]+|=[^&]*`)
+	// offlineCommand matches what an auditor runs on downloaded files, for which no button can exist.
+	offlineCommand = regexp.MustCompile(`domicile access[ a-z-]* (verify|compare|diff)`)
+	pageLink       = regexp.MustCompile(`<a [^>]*href="([^"#]+)`)
+	variablePart   = regexp.MustCompile(idPattern + `|[0-9.]+|=[^&]*`)
 )
 
 // wantNamesAndButtons follows the links below root, and fails on each page that shows a bare ID or a command. It opens a few pages of
@@ -45,7 +47,7 @@ func wantNamesAndButtons(t *testing.T, env *regiontest.AdminEnv, caller regionte
 		if !strings.HasPrefix(page.Header.Get("Content-Type"), "text/html") {
 			continue
 		}
-		if found := recommendedCommand.FindString(regiontest.MainText(page)); found != "" {
+		if found := recommendedCommand.FindString(offlineCommand.ReplaceAllString(regiontest.MainText(page), "")); found != "" {
 			t.Errorf("%s recommends a command: %s", caller.Path, found)
 		}
 		if found := bareID.FindString(regiontest.MainText(regiontest.Reply{Body: labeledID.ReplaceAllString(page.Body, "")})); found != "" {
@@ -114,7 +116,7 @@ func TestPages_showNamesAndButtonsAfterDeletions(t *testing.T) {
 		Method: "PUT", Path: f.Path + "/teams/" + f.Params["team"] + "/members/" + f.Params["user"], Body: `{}`,
 	})
 	putSCIMGroup(f, "Sales", provisionNamedUser(f, "kim", "Kim Kestrel"))
-	for _, kind := range []string{"team:teams", "user:users", "token:scim-tokens", "key:keys", "webhook:webhooks",
+	for _, kind := range []string{"team:teams", "user:users", "token:scim-tokens", "client:scim-clients", "key:keys", "webhook:webhooks",
 		"machine:machine-clients", "request:connection-requests", "connection:connections"} {
 		param, list, _ := strings.Cut(kind, ":")
 		if got := env.Do(regiontest.AdminRequest{Method: "DELETE", Path: f.Path + "/" + list + "/" + f.Params[param]}); got.Status >= 300 {

@@ -34,7 +34,8 @@ func TestSearch_findsTasksInReadersLanguageAndInEnglish(t *testing.T) {
 		{"certificate", "Zertifikat", "/sign-in"},
 		{"token", "Token widerrufen", "/directory-sync"},
 		{"leaver", "Austritt", "/people"},
-		{"audit", "Prüfung", "/audit"},
+		{"audit", "wer geändert", "/audit"},
+		{"access report", "Zugriffsbericht", "/access-report"},
 	} {
 		for _, in := range [][2]string{{"en", c.english}, {"de", c.english}, {"de", c.german}} {
 			page := f.Env.Do(regiontest.AdminRequest{
