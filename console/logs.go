@@ -49,6 +49,7 @@ var logPages = []Page{
 	{
 		Path: "/sign-ins/:id", Title: "Sign-in attempt", Parent: "/sign-ins", File: "sign-in-entry", Requires: api.Do.GetSignIn,
 		Show: showSignInEntry,
+		Name: nameFrom(api.Do.GetSignIn, func(req *Request, e api.SignInEntry) string { return req.newSignInRow(e.SignInRow).Sentence.String() }),
 	},
 	{
 		Path:     "/audit",

@@ -58,6 +58,8 @@ func TestSearch_findsReferencesAsPeoplePasteThem(t *testing.T) {
 	for _, search := range []string{"1A2B3C4D", " 1a2b 3c4d ", "Reference 1A2B3C4D", "Referenz: 1a2b3c4d."} {
 		wantFound(f.Env, owner, "/console/acme", search, "eve@acme.example could not sign in")
 	}
+	log := regiontest.FetchJSON[api.SignInLog](f.Env, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sign-ins?outcome=refused"})
+	wantFound(f.Env, owner, "/console/acme", log.Rows[0].ID, "eve@acme.example could not sign in")
 	wantFound(f.Env, owner, "/console/acme", "1A2B3C4E")
 	wantFound(f.Env, owner, "/console/acme", "Eve@acme.example", "Rejected sign-ins of eve@acme.example")
 	wantFound(f.Env, owner, "/console/acme", "ve@acme.example")
