@@ -139,7 +139,7 @@ race: ## test the concurrent packages with the race detector
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module
 	@test -z "$$(gofmt -l .)" || { echo "not gofmt-ed:"; gofmt -l .; exit 1; }
-	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod deploy/examples/*/go.mod)); do \
+	@set -e; for module in $(dir $(wildcard go.mod test/*/go.mod test/interop/*/go.mod deploy/examples/*/go.mod)); do \
 	  echo "== vet and staticcheck $$module"; (cd $$module; $(GO) vet $(ALL_TAGS) ./...; $(STATICCHECK) $(ALL_TAGS) ./...); done
 	$(GO) vet $(ALL_TAGS),clockshift ./cmd/domicile/node
 	$(STATICCHECK) $(ALL_TAGS),clockshift ./cmd/domicile/node
@@ -245,13 +245,14 @@ programs: ## install if missing: Debian's Apache, Django, PHP and pysaml2, and S
 	  micromamba create -y -q -p $(CURDIR)/bin/clients -c conda-forge gitea=1.25 oauth2-proxy=7.15
 
 .PHONY: interop
-interop: build postgresql browser programs ## test with OpenID Connect and SAML providers, standard clients, the recipes, an S3 server and Vault (needs Node.js, npm and micromamba)
+interop: build postgresql browser programs ## test with OpenID Connect and SAML providers, standard clients, the recipes, the OpenTelemetry Collector, an S3 server and Vault (needs Node.js, npm and micromamba)
 	@command -v vault >/dev/null || test -x bin/vault/bin/vault || micromamba create -y -q -p $(CURDIR)/bin/vault -c conda-forge vault
 	@test -x bin/python/bin/python3 || micromamba create -y -q -p $(CURDIR)/bin/python -c conda-forge python=3.12 'authlib>=1.6' flask psycopg
 	set -e; for dir in test/interop/node $(dir $(wildcard deploy/examples/*/package.json)); do \
 	  (cd $$dir; npm ci --ignore-scripts --no-audit --no-fund --silent); done
 	cd deploy/examples/nextjs && npm run --silent build
 	GOBIN=$(CURDIR)/bin/interop $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+	$(GO) -C test/interop/collector build -o $(CURDIR)/bin/interop/collector .
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) PATH=$(CURDIR)/bin/interop:$(CURDIR)/bin/python/bin:$$PATH:$(CURDIR)/bin/vault/bin:$(CURDIR)/bin/clients/bin \
 	  $(GO) -C test/interop test -count=1 -timeout 20m -v $(ARGS) ./...
 

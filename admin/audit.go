@@ -146,6 +146,7 @@ func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 		Subject:      row.Subject,
 		Detail:       row.Detail,
 		Organization: string(row.Organization),
+		Address:      row.Address,
 		Mentions:     l.resolveMentions(row),
 	}
 	for _, c := range row.Changes {

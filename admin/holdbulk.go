@@ -104,7 +104,8 @@ func (s *Service) proposeBulkAnswers(ctx context.Context, call api.Call, answers
 		if a := &answers[i]; a.skipped == "" {
 			group.Go(func() error {
 				result, err := s.Proposer.Propose(ctx, command.Command{
-					Organization: directory.OrganizationID(call.Organization), Actor: call.Actor, ProtectOwners: true, Payload: a.command,
+					Organization: directory.OrganizationID(call.Organization), Actor: call.Actor, Address: call.Address,
+					ProtectOwners: true, Payload: a.command,
 				})
 				if result.Error != nil {
 					a.skipped = "changed"

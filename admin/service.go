@@ -109,8 +109,11 @@ func New(deps Deps) (*Service, error) {
 		formSecrets: deps.Keyring.Box("typed secret", deps.Identity.Region, deps.Identity.Cluster),
 		cookies:     deps.Keyring.Box("console cookie", deps.Identity.Region, deps.Identity.Cluster),
 		Webhooks: webhook.New(webhook.Deps{
-			Ledger:   client,
-			Events:   feed,
+			Ledger: client,
+			Events: feed,
+			Mentions: func(view *state.View, o *state.Organization, row *directory.AuditRow) []api.Mention {
+				return resolveOrganizationMentions(view, o, row, nil)
+			},
 			Keyring:  deps.Keyring,
 			Identity: deps.Identity,
 			HTTP:     cmp.Or(deps.Webhooks, deps.Egress.HTTPClient()),

@@ -353,7 +353,10 @@ func (l *attentionList) checkLosses() error {
 func (l *attentionList) checkWebhooks() error {
 	webhooks, err := runOp(l.req, api.Do.ListWebhooks, api.None{})
 	for _, webhook := range webhooks.Webhooks {
-		if webhook.FailingSince != nil && (!webhook.Paused || webhook.GoneSince != nil) {
+		isFailing := webhook.FailingSince != nil && (!webhook.Paused || webhook.GoneSince != nil)
+		if webhook.Format != "" {
+			l.checkLogStream(&webhook, isFailing)
+		} else if isFailing {
 			l.add(warning, "A webhook is failing.").link("View the webhook", l.req.URL("/webhooks/"+webhook.ID)).
 				Detail = webhook.Name
 		}

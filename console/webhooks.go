@@ -34,7 +34,11 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 					"The rotation is complete. Events are now signed only with the new secret."),
 				"start": newResumeWebhookAction(do.UpdateWebhook),
 				"skip":  newWebhookAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The event was skipped."),
-				"test":  newTestEventAction(do.TestWebhook, do.GetWebhook),
+				"skip-batch": withConfirmation(confirmSkipBatch,
+					newWebhookAction(do.ReplayWebhook, api.WebhookReplay{Skip: true}, "The batch was skipped.")),
+				"resend": withConfirmation(confirmResend,
+					newWebhookAction(do.ReplayWebhook, api.WebhookReplay{After: "oldest"}, "The earlier entries are being sent.")),
+				"test": newTestEventAction(do.TestWebhook, do.GetWebhook),
 				"delete": withConfirmation(confirmDeleteWebhook, newButtonAction(do.DeleteWebhook, Result{
 					Text: "The webhook was deleted.", Redirect: "/webhooks",
 				})),
@@ -49,11 +53,11 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 type (
 	webhookList struct {
 		api.Webhooks
-		InitialValues api.WebhookFields
+		InitialValues webhookForm
 	}
 	webhookData struct {
 		api.Webhook
-		InitialValues api.WebhookFields
+		InitialValues webhookForm
 		FailedTest    *api.Delivery // set after a test event that the receiver did not accept
 	}
 )
@@ -68,7 +72,7 @@ func newWebhookListLoader(list api.Operation[api.None, api.Webhooks]) func(*Requ
 func newWebhookLoader(get api.Operation[api.None, api.Webhook]) func(*Request) (any, error) {
 	return func(req *Request) (any, error) {
 		webhook, err := runOp(req, get, api.None{}, req.ID)
-		return webhookData{Webhook: webhook, InitialValues: webhook.WebhookFields}, err
+		return webhookData{Webhook: webhook, InitialValues: webhookForm{webhook.WebhookFields}}, err
 	}
 }
 
@@ -82,9 +86,9 @@ func newWebhookSecretAction[In any](op api.Operation[In, api.CreatedWebhook]) Ac
 }
 
 // newResumeWebhookAction returns an action that resumes a webhook that was paused at the receiver's request.
-func newResumeWebhookAction(update api.Operation[api.Patch[api.WebhookFields], api.Webhook]) Action {
+func newResumeWebhookAction(update api.Operation[api.Patch[api.WebhookInput], api.Webhook]) Action {
 	return func(req *Request) (Result, error) {
-		patch, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
+		patch, err := api.NewPatch[api.WebhookInput](map[string]bool{"paused": false})
 		if err == nil {
 			_, err = runOp(req, update, patch, req.ID)
 		}
@@ -104,7 +108,7 @@ func newTestEventAction(op api.Operation[api.None, api.Delivery], get api.Operat
 		delivery, err := runOp(req, op, api.None{}, req.ID)
 		if err == nil && (delivery.Status/100 != 2 || delivery.Problem != "") {
 			webhook, err := runOp(req, get, api.None{}, req.ID)
-			return Result{File: "webhook", Data: webhookData{webhook, webhook.WebhookFields, &delivery}}, err
+			return Result{File: "webhook", Data: webhookData{webhook, webhookForm{webhook.WebhookFields}, &delivery}}, err
 		}
 		return Result{Text: "Response: %d after %d ms.", Args: []any{delivery.Status, delivery.DurationMillis}}, err
 	}

@@ -62,7 +62,7 @@ func lastLogRowBefore(view *state.View, o *state.Organization, seq uint64) direc
 	var last PositionedEvent
 	q := state.LogQuery{Before: directory.EventPosition{Seq: seq}}
 	for row := range o.FindAuditRows(q) {
-		last = newAuditEvent(o.Record(), offsetAudit, row)
+		last = newAuditEvent(o.Record(), directory.OffsetAudit, row)
 		break
 	}
 	for row := range o.FindSignIns(state.AnyOutcome, q) {

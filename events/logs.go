@@ -12,22 +12,6 @@ import (
 	"domicile/internal/collections"
 )
 
-// Log rows are merged into the feed when it is read. These offsets are added to each row's ordinal, so that log rows
-// sort after all events with the same seq.
-const (
-	offsetRegion  = 1 << 29
-	offsetAudit   = 1 << 30
-	offsetSignIn  = 2 << 30
-	offsetRefusal = 3 << 30
-)
-
-// Event types for log rows.
-const (
-	typeAudit   = "audit."
-	typeSignIn  = "sign-in.succeeded"
-	typeRefusal = "sign-in.refused"
-)
-
 // eventMerger merges any number of sorted event sequences. It keeps only the first page of events after a given position.
 type eventMerger struct {
 	after  directory.EventPosition
@@ -56,7 +40,7 @@ func (m *eventMerger) isFullBefore(seq uint64) bool {
 // addLogs adds the rows that a query selects from an organization's audit, sign-in and refusal logs.
 func (m *eventMerger) addLogs(o *state.Organization, q state.LogQuery) {
 	m.add(collections.MapSeq(o.FindOldestAuditRows(q), func(row *directory.AuditRow) PositionedEvent {
-		return newAuditEvent(o.Record(), offsetAudit, row)
+		return newAuditEvent(o.Record(), directory.OffsetAudit, row)
 	}))
 	m.add(collections.MapSeq(o.FindOldestSignIns(state.AnyOutcome, q), func(row *directory.SignIn) PositionedEvent {
 		return newSignInEvent(o, row)
@@ -78,7 +62,7 @@ func (m *eventMerger) addLogsOf(view *state.View, o *state.Organization) {
 
 func (m *eventMerger) addRegionLog(view *state.View) {
 	m.add(collections.MapSeq(view.RegionAuditRowsFrom(m.after.Seq), func(row *directory.AuditRow) PositionedEvent {
-		return newAuditEvent(new(directory.Organization), offsetRegion, row)
+		return newAuditEvent(new(directory.Organization), directory.OffsetRegionAudit, row)
 	}))
 }
 
@@ -116,25 +100,29 @@ func lastArrivalSeq(view *state.View, o *state.Organization, from uint64) uint64
 }
 
 func newAuditEvent(org *directory.Organization, offset uint32, row *directory.AuditRow) PositionedEvent {
-	return newPositionedEvent(org, directory.EventPosition{Seq: row.Seq, Ordinal: offset + row.Ordinal, At: row.At}, api.Event{
-		Type:  typeAudit + row.Event,
+	event := newPositionedEvent(org, directory.EventPosition{Seq: row.Seq, Ordinal: offset + row.Ordinal, At: row.At}, api.Event{
+		Type:  directory.TypeAudit + row.Event,
 		Cause: &api.EventCause{Actor: row.Actor},
 		Log:   &api.EventLog{Subject: row.Subject, Detail: row.Detail},
 	})
+	event.AuditRow = row
+	return event
 }
 
 func newSignInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
-	event := api.Event{Type: typeSignIn, Log: &api.EventLog{
+	event := api.Event{Type: directory.TypeSignIn, Log: &api.EventLog{
 		Subject: cmp.Or(string(row.User), row.Email),
 		Detail:  cmp.Or(row.GeneralReason(), row.Method.String()),
 		Agent:   row.Agent,
 		Address: row.Address,
 	}}
-	pos := directory.EventPosition{Seq: row.Seq, Ordinal: offsetSignIn + row.Ordinal, At: row.At}
+	pos := directory.EventPosition{Seq: row.Seq, Ordinal: directory.OffsetSignIn + row.Ordinal, At: row.At}
 	if row.IsRefusal() {
-		event.Type, pos.Ordinal = typeRefusal, offsetRefusal+row.Ordinal
+		event.Type, pos.Ordinal = directory.TypeRefusal, directory.OffsetRefusal+row.Ordinal
 	}
-	return newPositionedEvent(o.Record(), pos, event)
+	positioned := newPositionedEvent(o.Record(), pos, event)
+	positioned.SignInRow = row
+	return positioned
 }
 
 func newPositionedEvent(org *directory.Organization, pos directory.EventPosition, event api.Event) PositionedEvent {
@@ -159,8 +147,9 @@ func markIfRestored(e *PositionedEvent, t *directory.Tombstone) {
 // past log position is accepted, because logs are deleted along with their organization. The exception is a position from before a
 // restore of the region, which may have lost the row and used its seq again.
 func isLogPosition(view *state.View, o *state.Organization, pos directory.EventPosition, isStored bool) bool {
-	if pos.Ordinal < offsetRegion || o == nil {
-		return pos.Ordinal >= offsetRegion && pos.Seq <= view.Seq() && (isStored || !mayPrecedeRestore(view, pos) || hasLogRow(view, pos))
+	if pos.Ordinal < directory.OffsetRegionAudit || o == nil {
+		return pos.Ordinal >= directory.OffsetRegionAudit && pos.Seq <= view.Seq() &&
+			(isStored || !mayPrecedeRestore(view, pos) || hasLogRow(view, pos))
 	}
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	next.addLogs(o, state.RowsOfSeq(pos.Seq))
@@ -197,7 +186,7 @@ func hasRegionLogGap(view *state.View, pos directory.EventPosition) bool {
 func hasLogRow(view *state.View, pos directory.EventPosition) bool {
 	next := eventMerger{after: directory.EventPosition{Seq: pos.Seq, Ordinal: pos.Ordinal - 1}, size: 1}
 	isFound := func() bool { return len(next.events) > 0 && next.events[0].Position == pos }
-	if pos.Ordinal < offsetAudit {
+	if pos.Ordinal < directory.OffsetAudit {
 		next.addRegionLog(view)
 		return isFound()
 	}

@@ -61,6 +61,10 @@ type PositionedEvent struct {
 	api.Event
 	Position directory.EventPosition
 	Kind     directory.EventKind
+
+	// The row behind a log event, from which a log stream adds details.
+	AuditRow  *directory.AuditRow
+	SignInRow *directory.SignIn
 }
 
 // Page holds the events after a position in the feed.
@@ -145,6 +149,8 @@ type ReadOptions struct {
 	Sessions SessionInterest
 	// StoredCursor means that the position comes from the ledger, so a restore of the region cannot have lost it.
 	StoredCursor bool
+	// AcceptsGaps reads whatever is left after any past position. It is for log streams, whose losses the ledger counts.
+	AcceptsGaps bool
 }
 
 // SessionInterest says what a reader needs of the ends of sessions, which have their own limit.
@@ -262,7 +268,8 @@ func readPage(view *state.View, call api.Call, after directory.EventPosition, op
 		return page, err
 	}
 	o, _ := view.Organization(directory.OrganizationID(call.Organization))
-	if !canResume(feed, after, opts.Sessions, func() bool { return isLogPosition(view, o, after, opts.StoredCursor) }) {
+	isAccepted := opts.AcceptsGaps && after.Seq <= view.Seq()
+	if !isAccepted && !canResume(feed, after, opts.Sessions, func() bool { return isLogPosition(view, o, after, opts.StoredCursor) }) {
 		return page, directory.Errorf(directory.KindGone, "after",
 			"the cursor is no longer valid because the events that follow it have expired or the region was restored from a backup. Fetch a snapshot and resume from the snapshot's last event ID")
 	}

@@ -24,6 +24,7 @@ type txn struct {
 	now            directory.Time
 	organizationID directory.OrganizationID
 	actor          string
+	address        string // IP address of the caller, if known
 	request        string // ID of the identity provider's request, if any
 	importing      bool   // the command is a step of an import
 	prepared       any    // the result of FSM.Prepare, or nil
@@ -46,7 +47,9 @@ type txn struct {
 }
 
 func newTxn(s *state.State, c *command.Command) *txn {
-	tx := &txn{state: s, id: c.RequestID, seq: s.NextSeq(), now: s.Timestamp(), organizationID: c.Organization, actor: c.Actor}
+	tx := &txn{
+		state: s, id: c.RequestID, seq: s.NextSeq(), now: s.Timestamp(), organizationID: c.Organization, actor: c.Actor, address: c.Address,
+	}
 	if c.Note != nil {
 		tx.request = c.Note.Request
 	}

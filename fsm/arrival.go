@@ -75,6 +75,10 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 			// cursor, the receiver needs a new snapshot.
 			webhook.Cursor = o.Feed().PositionBeforeLast(0)
 		}
+		if webhook.IsStream() {
+			// A stream continues at its cursor's seq, which may be ahead of this ledger's.
+			webhook.Cursor.Seq = min(webhook.Cursor.Seq, tx.seq)
+		}
 	}
 	for _, address := range append([]string{o.Record().RootEmail}, o.Record().BreakGlass...) {
 		if creds, ok := o.Credentials(address); address != "" && (!ok || len(creds.Passkeys) == 0) {

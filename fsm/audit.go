@@ -3,9 +3,11 @@ package fsm
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 )
 
 // eventCreated is written to both the organization's and the region's audit log.
@@ -53,7 +55,9 @@ func (tx *txn) writeAuditRow() {
 	row.Actor = tx.actor
 	o, refusal := tx.writableOrganization()
 	if refusal == nil {
-		tx.state.AppendAudit(o, tx.chainAuditRow(row.Truncate(), o.LastAuditRow))
+		own := *row // The region's log never has the address, because no erasure reaches it.
+		own.Address = tx.auditedAddress(o)
+		tx.state.AppendAudit(o, tx.chainAuditRow(own.Truncate(), o.LastAuditRow))
 	}
 	if tx.state.Level() >= command.Level6 && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.auditInRegion {
@@ -61,6 +65,21 @@ func (tx *txn) writeAuditRow() {
 		}
 		tx.state.AppendRegionAudit(tx.chainAuditRow(row.Truncate(), tx.state.LastRegionAuditRow))
 	}
+}
+
+// auditedAddress returns the caller's IP address if the actor is one of the organization's users or API keys. The operator's address is
+// not the organization's business, and no erasure could find that of a break-glass account or a setup link.
+func (tx *txn) auditedAddress(o *state.Organization) string {
+	if tx.address == "" || tx.state.Level() < command.Level25 {
+		return ""
+	}
+	if id, ok := strings.CutPrefix(tx.actor, directory.ActorUserPrefix); ok && o.UserIncludingDeleted(directory.ResourceID(id)) != nil {
+		return tx.address
+	}
+	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && key.Organization != "" && key.Kind == directory.KeyAPI {
+		return tx.address
+	}
+	return ""
 }
 
 // chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID, which

@@ -245,7 +245,8 @@ func webhookAuditValues(w *directory.Webhook) []auditValue {
 	return []auditValue{
 		stringValue("name", w.Name), urlOriginValue("url", w.URL), listValue("types", w.Types),
 		boolValue("paused", w.Paused), secretValue("secret", string(w.Secret)),
-		listValue("attributes", w.Attributes),
+		listValue("attributes", w.Attributes), stringValue("format", string(w.Format)), stringValue("header_name", w.HeaderName),
+		secretValue("header_value", string(w.HeaderValue)),
 	}
 }
 

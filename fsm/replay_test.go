@@ -245,6 +245,7 @@ var replays = []replay{
 	{"replay_25_sign_in", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "record_refusals_4",
 	}},
+	{"replay_25_stream", false, []string{"raise_level_25", "create_organization", "put_webhook_3", "ack_webhook_3", "create_user_7"}},
 	{"replay_25_time", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},

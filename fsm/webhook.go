@@ -11,7 +11,7 @@ import (
 func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Error) {
 	next := &directory.Webhook{
 		ID: p.ID, Organization: tx.organizationID, WebhookFields: p.WebhookFields, Secret: p.Secret, Previous: p.Previous,
-		Actor: tx.actor, Created: tx.now, Modified: tx.now, Version: tx.seq,
+		HeaderValue: p.NewHeaderValue, Actor: tx.actor, Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
 	newest := directory.HoldResolved
 	switch level := tx.state.Level(); {
@@ -38,7 +38,13 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	case exists && old.Version != p.ExpectVersion:
 		return command.Result{}, directory.Errorf(directory.KindStale, "", "the resource is at version %d (expected %d)",
 			old.Version, p.ExpectVersion)
+	case exists && old.IsStream() != next.IsStream():
+		return command.Result{}, directory.Errorf(directory.KindInvalid, "format",
+			"a webhook cannot become a log stream, nor a log stream a webhook; create a new one")
 	case exists:
+		if len(next.HeaderValue) == 0 && next.URL == old.URL && next.HeaderName == old.HeaderName {
+			next.HeaderValue = old.HeaderValue // Whoever may edit the stream must not be able to send the value elsewhere.
+		}
 		next.Actor = old.Actor
 		next.Created = old.Created
 		next.WebhookProgress = old.WebhookProgress
@@ -53,6 +59,8 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	case len(slices.Collect(tx.state.WebhooksOf(next.Organization))) >= directory.MaxWebhooks:
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
 			"at most %d webhooks are allowed; delete one first", directory.MaxWebhooks)
+	case next.IsStream():
+		next.Cursor = directory.PositionBeforeSeq(tx.seq)
 	case ok:
 		next.Cursor = o.Feed().PositionBeforeLast(0)
 	default:
@@ -104,7 +112,16 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	}
 	if next.Failing != 0 && !next.Notified && tx.now >= next.Failing+directory.WebhookAlertDelay {
 		next.Notified = true
-		tx.enqueueMessage(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID)})
+		failure := directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID)}
+		if next.IsStream() {
+			failure.Detail = directory.DetailStreamFailing
+		}
+		tx.enqueueMessage(failure)
+	}
+	next.Pruned.Reported = min(max(next.Pruned.Reported, w.Reported), next.Pruned.Count)
+	if next.Pruned.IsEmailDue(tx.now) {
+		next.Pruned.Mailed = tx.now
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageWebhook, Subject: string(next.ID), Detail: directory.DetailStreamPruned})
 	}
 	state.Webhooks.Put(tx.state, &next)
 	return command.Result{Version: next.Version, Changed: true, Created: next.Created, Modified: next.Modified}, nil

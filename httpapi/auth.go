@@ -46,12 +46,21 @@ func (srv *server) authorizeRequest(c *gin.Context, permission api.Permission) e
 	return admin.CheckPermission(api.Call{Caller: caller, Organization: c.Param("id")}, permission)
 }
 
-// authenticateCaller identifies the caller by a bearer token (the operator token or an API key), a user's session, or
+// authenticateCaller returns the caller of a request, with the address that the audit log records for an organization's own callers.
+func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
+	caller, err := srv.identifyCaller(c, linkApplies)
+	if caller.Organization != "" {
+		caller.Address = c.ClientIP()
+	}
+	return caller, err
+}
+
+// identifyCaller identifies the caller by a bearer token (the operator token or an API key), a user's session, or
 // the cookie from a setup link or console link.
 //
 // A bearer token takes precedence, because clients send it deliberately. Anyone can send a user a link, so a link
 // cookie overrides the session only if linkApplies reports that the link grants access to the requested resource.
-func (srv *server) authenticateCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
+func (srv *server) identifyCaller(c *gin.Context, linkApplies func(api.Caller) bool) (api.Caller, error) {
 	if token, ok := bearerToken(c.Request); ok {
 		return srv.authenticateToken(c, token)
 	}

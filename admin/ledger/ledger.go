@@ -88,6 +88,7 @@ func newCommand(call api.Call, p command.Payload) command.Command {
 	return command.Command{
 		Organization:  directory.OrganizationID(call.Organization),
 		Actor:         call.Actor,
+		Address:       call.Address,
 		ProtectOwners: !call.CanChangeOwners(),
 		Payload:       p,
 	}
@@ -135,6 +136,12 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	if c.ProtectOwners {
 		if err := l.enforceLegacyOwnerProtection(ctx, &c); err != nil {
 			return command.Result{}, err
+		}
+	}
+	if c.Address != "" {
+		// A change must not wait for an upgrade only to record an address.
+		if view, err := l.Viewer.View(ctx, state.Local()); err != nil || view.Level() < command.Level25 {
+			c.Address = ""
 		}
 	}
 	result, err := l.Proposer.Propose(ctx, c)

@@ -242,6 +242,22 @@ func TestMove_keepsPositionOfWebhookInLogs(t *testing.T) {
 	}
 }
 
+func TestMove_resealsHeaderOfLogStream(t *testing.T) {
+	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
+	scope := func(c *cluster) seal.Scope {
+		return directory.WebhookID("stream").HeaderRow().SealContext(c.Identity.Region, c.Identity.Cluster, acme)
+	}
+	one.log.MustApply(acme, &command.PutWebhook{
+		ID: "stream", NewHeaderValue: must(one.Keyring.Seal(scope(one), seal.NewSecret("Splunk token"))),
+		WebhookFields: directory.WebhookFields{Name: "SIEM", URL: "https://localhost/", Format: directory.FormatSplunk, HeaderName: "Authorization"},
+	})
+	one.moveTo(two)
+	moved, _ := two.view().Webhook(acme, "stream")
+	if value := must(two.Keyring.Open(scope(two), moved.HeaderValue)); value.Reveal() != "Splunk token" || !events.NeedsSnapshot(moved.Cursor) {
+		t.Errorf("the stream arrived as %+v", moved)
+	}
+}
+
 func TestImport_rejectsFinalArchiveWithInvalidLogRow(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	var snapshot bytes.Buffer

@@ -301,7 +301,9 @@ func (r *recovery) dryRun(view *state.View, p command.Payload) (command.Result, 
 // newCommand builds the command for a payload, for both previews and real recoveries. The command is allowed to modify
 // owners, because the permission to restore an organization also covers its owners.
 func (r *recovery) newCommand(p command.Payload) command.Command {
-	return command.Command{Organization: directory.OrganizationID(r.call.Organization), Actor: r.call.Actor, Payload: p}
+	return command.Command{
+		Organization: directory.OrganizationID(r.call.Organization), Actor: r.call.Actor, Address: r.call.Address, Payload: p,
+	}
 }
 
 // commit applies a command and returns the resulting view. In a preview, it applies the command to a copy instead of

@@ -19,7 +19,7 @@ func (p *planner) restoreWebhooks() {
 			continue
 		}
 		put := toPutWebhook(old)
-		put.SetCursor, put.From = true, p.staleCursor(old)
+		put.SetCursor, put.From, put.NewHeaderValue = true, p.staleCursor(old), old.HeaderValue
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
 		if row, ok := p.findDeletionIfUnchanged("webhook", string(old.ID)); !ok ||
@@ -58,10 +58,14 @@ func (p *planner) restoreWebhook(old, current *directory.Webhook) {
 		// Keep the current secret if it was only re-encrypted, which changes its bytes but not the webhook's version.
 		secret.copy(&wanted, &now)
 	}
+	wanted.HeaderName = now.HeaderName // The header of a log stream is never reverted, because its old token may have leaked.
 	guards := []safeguard[fields]{
 		secret,
-		newSafeguard(id+"url", "this webhook now has a different URL", func(w *fields) *string { return &w.URL },
-			func(now, then string) bool { return now != then }),
+		{
+			id: id + "url", reason: "this webhook now has a different URL",
+			weakens: func(now, then *fields) bool { return now.URL != then.URL },
+			copy:    func(to, from *fields) { to.URL, to.Format = from.URL, from.Format }, // The format depends on the receiver.
+		},
 		newSafeguard(id+"types", reasonStricter, func(w *fields) *[]string { return &w.Types }, wouldAddEventTypes),
 		newSafeguard(id+"attributes", reasonStricter, func(w *fields) *[]string { return &w.Attributes }, wouldAddItems),
 		newSafeguard(string(old.ID), "this webhook is paused", func(w *fields) *bool { return &w.Paused }, wouldTurnOff),

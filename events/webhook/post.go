@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -14,8 +15,9 @@ import (
 
 // Payload is the content of one webhook request.
 type Payload struct {
-	ID   string // stays the same across retries
-	Body []byte
+	ID     string // stays the same across retries
+	Body   []byte
+	Header http.Header // optional; can replace the default Content-Type
 }
 
 // Response holds the relevant parts of a receiver's response.
@@ -35,6 +37,7 @@ func Post(
 		return Response{}, errors.New("invalid webhook URL")
 	}
 	request.Header.Set("Content-Type", "application/json")
+	maps.Copy(request.Header, payload.Header)
 	sign(request.Header, keys, now, payload)
 	response, err := client.Do(request)
 	if err != nil {

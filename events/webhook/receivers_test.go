@@ -202,7 +202,7 @@ func TestWebhook_pausesAfter410Response(t *testing.T) {
 			t.Error("an event was sent after the 410 response")
 		case <-time.After(time.Minute):
 		}
-		resume, err := api.NewPatch[api.WebhookFields](map[string]bool{"paused": false})
+		resume, err := api.NewPatch[api.WebhookInput](map[string]bool{"paused": false})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -310,8 +310,8 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 	for _, address := range []string{
 		strings.Replace(r.URL, "//", "//user:password@", 1) + "/events", strings.Replace(r.URL, "//", "//user@", 1),
 	} {
-		_, err := w.Create(t.Context(), w.call, api.WebhookFields{Name: "x", URL: address})
-		patch, _ := api.NewPatch[api.WebhookFields](map[string]string{"url": address})
+		_, err := w.Create(t.Context(), w.call, api.WebhookInput{WebhookFields: api.WebhookFields{Name: "x", URL: address}})
+		patch, _ := api.NewPatch[api.WebhookInput](map[string]string{"url": address})
 		_, updateErr := w.Update(t.Context(), api.Call{Organization: acme, ID: created.ID}, patch)
 		for _, err := range []error{err, updateErr} {
 			if apiErr, ok := err.(*directory.Error); !ok || apiErr.Field != "url" ||
@@ -324,7 +324,7 @@ func TestWebhook_rejectsCredentialsInURL(t *testing.T) {
 		ID: "old", Secret: []byte("x"),
 		WebhookFields: directory.WebhookFields{Name: "Old", URL: strings.Replace(r.URL, "//", "//user:password@", 1)},
 	})
-	patch, _ := api.NewPatch[api.WebhookFields](map[string]bool{"paused": true})
+	patch, _ := api.NewPatch[api.WebhookInput](map[string]bool{"paused": true})
 	if paused, err := w.Update(t.Context(), api.Call{Organization: acme, ID: "old"}, patch); err != nil || !paused.Paused {
 		t.Errorf("pausing an existing webhook: %+v, %v", paused, err)
 	}

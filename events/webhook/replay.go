@@ -17,7 +17,12 @@ func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookRepla
 			return nil, directory.Errorf(directory.KindInvalid, "after",
 				"specify exactly one of \"after\" and \"skip\"")
 		}
-		if in.Skip {
+		switch {
+		case in.Skip && w.IsStream():
+			return findRejectedBatch(w)
+		case in.After == events.CursorOldest && w.IsStream():
+			return findStreamStart(w), nil
+		case in.Skip:
 			return s.findRejectedEvent(ctx, w)
 		}
 		scope, options := newFeedCall(w), newReadOptions(w, 1)

@@ -49,7 +49,11 @@ func (s *Service) runSender(ctx context.Context, key webhookKey, isLeader func()
 		}
 		var wait time.Duration
 		if !expedited.isThrottled(s.Now()) {
-			failing, idle := s.sendBatch(ctx, w, expedited)
+			send := s.sendBatch
+			if w.IsStream() {
+				send = s.sendStreamBatch
+			}
+			failing, idle := send(ctx, w, expedited)
 			if idle {
 				s.waitForEvents(ctx, watch, w, isLeader)
 			}
@@ -78,7 +82,7 @@ func (s *Service) waitForEvents(ctx context.Context, watch *events.Watch, w *dir
 }
 
 // waitForRetry waits until the next attempt is due or the webhook is changed. Events that end a user's access are still
-// sent during the wait, as long as the receiver responds and has not sent Retry-After.
+// sent during the wait, as long as the receiver responds and has not sent Retry-After. A log stream sends nothing out of order.
 func (s *Service) waitForRetry(
 	ctx context.Context, watch *events.Watch, w *directory.Webhook, wait time.Duration, expedited *expediteState,
 	isLeader func() bool,
@@ -101,7 +105,7 @@ func (s *Service) waitForRetry(
 			expedited.retryAt = 0
 			return
 		}
-		if responsive && !expedited.isThrottled(s.Now()) {
+		if responsive && !w.IsStream() && !expedited.isThrottled(s.Now()) {
 			responsive = s.sendExpeditedEvents(ctx, current, view, expedited, retry)
 			retry = false
 		}
@@ -203,20 +207,24 @@ func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().Uni
 
 func isAccepted(d directory.Delivery) bool { return d.Status >= 200 && d.Status < 300 }
 
-// deliver makes one attempt to send an event. It stores the receiver's Retry-After deadline in the expediteState.
+// deliver makes one attempt to send an event to an ordinary webhook.
 func (s *Service) deliver(
 	ctx context.Context, w *directory.Webhook, event *events.PositionedEvent, expedited *expediteState,
+) directory.Delivery {
+	body, _ := json.Marshal(event.Event)
+	return s.attempt(ctx, w, directory.Delivery{Event: event.Position, Type: event.Type}, Payload{ID: event.ID, Body: body}, expedited)
+}
+
+// attempt sends a payload once, and adds the outcome to the given delivery. It stores the receiver's Retry-After deadline in the
+// expediteState.
+func (s *Service) attempt(
+	ctx context.Context, w *directory.Webhook, attempt directory.Delivery, payload Payload, expedited *expediteState,
 ) directory.Delivery {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	began := s.Now()
-	attempt := directory.Delivery{Event: event.Position, Type: event.Type, At: directory.Time(began.UnixMicro())}
-	keys, err := s.decryptSigningKeys(w)
-	var resp Response
-	if err == nil {
-		body, _ := json.Marshal(event.Event)
-		resp, err = Post(ctx, s.HTTP, w.URL, keys, began, Payload{ID: event.ID, Body: body})
-	}
+	attempt.At = directory.Time(began.UnixMicro())
+	resp, err := s.postWithSecrets(ctx, w, began, payload)
 	if attempt.Status = resp.Status; err != nil {
 		attempt.Problem = err.Error()
 	} else if resp.Location != "" {
@@ -227,6 +235,17 @@ func (s *Service) deliver(
 	}
 	attempt.DurationMillis = int(s.Now().Sub(began).Milliseconds())
 	return attempt
+}
+
+func (s *Service) postWithSecrets(ctx context.Context, w *directory.Webhook, now time.Time, payload Payload) (Response, error) {
+	keys, err := s.decryptSigningKeys(w)
+	if err != nil {
+		return Response{}, err
+	}
+	if payload.Header, err = s.streamHeaders(w); err != nil {
+		return Response{}, err
+	}
+	return Post(ctx, s.HTTP, w.URL, keys, now, payload)
 }
 
 func (s *Service) decryptSigningKeys(w *directory.Webhook) (keys []Key, err error) {
@@ -253,8 +272,8 @@ func newFeedCall(w *directory.Webhook) api.Call {
 }
 
 func newReadOptions(w *directory.Webhook, size int) events.ReadOptions {
-	options := events.ReadOptions{Size: size, Logs: w.SubscribesToLogs(), StoredCursor: true}
-	if !w.SubscribesTo(directory.SessionEnded.String()) {
+	options := events.ReadOptions{Size: size, Logs: w.SubscribesToLogs(), StoredCursor: true, AcceptsGaps: w.IsStream()}
+	if w.IsStream() || !w.SubscribesTo(directory.SessionEnded.String()) {
 		options.Sessions = events.SessionsOptional
 	}
 	return options

@@ -120,6 +120,7 @@ func newWorld(t *testing.T) *world {
 	w.Service = webhook.New(webhook.Deps{
 		Ledger: ledger.Ledger{Proposer: log, Viewer: log}, Events: events.New(log), Keyring: seal.GenerateKeyring(),
 		Identity: admintest.Identity, HTTP: &http.Client{Transport: w}, Dev: true, NewID: seal.NewID, Now: log.Now,
+		Mentions: func(*state.View, *state.Organization, *directory.AuditRow) []api.Mention { return nil },
 	})
 	return w
 }
@@ -176,7 +177,7 @@ func (w *world) startStoppableSenders(t *testing.T) (stop func()) {
 
 func (w *world) createWebhook(t *testing.T, r *receiver, types ...string) api.CreatedWebhook {
 	t.Helper()
-	created, err := w.Create(t.Context(), w.call, api.WebhookFields{Name: "Product", URL: r.URL, Types: types})
+	created, err := w.Create(t.Context(), w.call, api.WebhookInput{WebhookFields: api.WebhookFields{Name: "Product", URL: r.URL, Types: types}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -539,7 +540,7 @@ func TestWebhook_rejectsInvalidFields(t *testing.T) {
 			api.WebhookFields{Name: "x", URL: "https://product.example", Types: []string{"user"}}, "types",
 		},
 	} {
-		_, err := w.Create(t.Context(), w.call, c.in)
+		_, err := w.Create(t.Context(), w.call, api.WebhookInput{WebhookFields: c.in})
 		if apiErr, ok := err.(*directory.Error); !ok || apiErr.Kind != directory.KindInvalid || apiErr.Field != c.field {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -31,6 +31,8 @@ type Deps struct {
 	Dev      bool          // allow plain HTTP URLs
 	NewID    func() string
 	Now      func() time.Time
+	// Mentions looks up the resources whose IDs appear in an audit row, so that a log stream has the same names as the audit log.
+	Mentions func(*state.View, *state.Organization, *directory.AuditRow) []api.Mention
 }
 
 // Service manages webhooks and delivers events to them. It is safe for concurrent use. Its errors are of type
@@ -56,17 +58,28 @@ func (s *Service) Operations() (all []api.Handler) {
 	return all
 }
 
+func toAPIFields(w *directory.Webhook) api.WebhookFields {
+	return api.WebhookFields{
+		Name: w.Name, URL: w.URL, Types: w.Types, Paused: w.Paused, Attributes: w.Attributes,
+		Format: string(w.Format), HeaderName: w.HeaderName,
+	}
+}
+
 func toAPIWebhook(w *directory.Webhook) api.Webhook {
 	out := api.Webhook{
-		ID:            string(w.ID),
-		WebhookFields: api.WebhookFields(w.WebhookFields),
-		Rotating:      len(w.Previous) > 0,
-		Cursor:        events.FormatCursor(w.Cursor),
-		FailingSince:  w.Failing.UTCOrNil(),
-		GoneSince:     w.Gone.UTCOrNil(),
-		ResumeAt:      w.Resume.UTCOrNil(),
-		Created:       w.Created.UTC(),
-		Modified:      w.Modified.UTC(),
+		ID:             string(w.ID),
+		WebhookFields:  toAPIFields(w),
+		Rotating:       len(w.Previous) > 0,
+		HasHeaderValue: len(w.HeaderValue) > 0,
+		Cursor:         events.FormatCursor(w.Cursor),
+		FailingSince:   w.Failing.UTCOrNil(),
+		GoneSince:      w.Gone.UTCOrNil(),
+		ResumeAt:       w.Resume.UTCOrNil(),
+		Created:        w.Created.UTC(),
+		Modified:       w.Modified.UTC(),
+	}
+	if w.Pruned.Count > 0 {
+		out.Pruned = &api.PrunedEntries{Count: w.Pruned.Count, Last: w.Pruned.Last.UTC()}
 	}
 	for _, d := range slices.Backward(w.Deliveries) {
 		out.Deliveries = append(out.Deliveries, toAPIDelivery(d))
@@ -75,7 +88,9 @@ func toAPIWebhook(w *directory.Webhook) api.Webhook {
 }
 
 func toAPIDelivery(d directory.Delivery) api.Delivery {
-	out := api.Delivery{Type: d.Type, Time: d.At.UTC(), Status: d.Status, DurationMillis: d.DurationMillis, Problem: d.Problem}
+	out := api.Delivery{
+		Type: d.Type, Time: d.At.UTC(), Status: d.Status, DurationMillis: d.DurationMillis, Problem: d.Problem, Entries: d.Entries,
+	}
 	if d.Type != typeTest {
 		out.Event = events.FormatCursor(d.Event)
 	}
@@ -120,7 +135,7 @@ func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, 
 
 // Create creates a webhook, which receives only future events. It fails with KindInvalid if a field is invalid,
 // KindNotFound if the organization does not exist, and KindTooLarge if there are too many webhooks.
-func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookFields) (api.CreatedWebhook, error) {
+func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookInput) (api.CreatedWebhook, error) {
 	w := &directory.Webhook{ID: directory.WebhookID(s.NewID()), Organization: directory.OrganizationID(call.Organization)}
 	if err := s.applyFields(call, w, &in); err != nil {
 		return api.CreatedWebhook{}, err
@@ -138,11 +153,13 @@ func (s *Service) Create(ctx context.Context, call api.Call, in api.WebhookField
 }
 
 // applyFields validates the fields and sets them on a webhook.
-func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.WebhookFields) error {
-	oldURL, oldAttributes := w.URL, w.Attributes
-	w.WebhookFields = directory.WebhookFields(*in)
-	w.Name, w.URL = strings.TrimSpace(w.Name), strings.TrimSpace(w.URL)
-	if err := cmp.Or(directory.ValidateText("name", w.Name), w.Validate()); err != nil {
+func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.WebhookInput) error {
+	oldURL, oldAttributes, oldHeaderName := w.URL, w.Attributes, w.HeaderName
+	w.WebhookFields = directory.WebhookFields{
+		Name: strings.TrimSpace(in.Name), URL: strings.TrimSpace(in.URL), Types: in.Types, Paused: in.Paused, Attributes: in.Attributes,
+		Format: directory.StreamFormat(in.Format), HeaderName: in.HeaderName,
+	}
+	if err := cmp.Or(directory.ValidateText("name", w.Name), w.Validate(), s.applyHeader(w, oldHeaderName, string(in.HeaderValue))); err != nil {
 		return err
 	}
 	if w.URL != oldURL { // a new receiver has not been granted any attributes yet
@@ -186,12 +203,13 @@ func (s *Service) secretScope(w *directory.Webhook) seal.Scope {
 }
 
 // put stores a webhook unless it has changed since it was read. If a position is given, put also moves the webhook's
-// cursor there.
+// cursor there. The webhook's HeaderValue must be a new value, or empty.
 func (s *Service) put(
 	ctx context.Context, call api.Call, w *directory.Webhook, from *directory.EventPosition,
 ) (command.Result, error) {
 	p := &command.PutWebhook{
 		ID: w.ID, ExpectVersion: w.Version, WebhookFields: w.WebhookFields, Secret: w.Secret, Previous: w.Previous,
+		NewHeaderValue: w.HeaderValue,
 	}
 	if from != nil {
 		p.SetCursor, p.From = true, *from
@@ -210,6 +228,7 @@ func (s *Service) modify(
 			return err
 		}
 		next := *current
+		next.HeaderValue = nil // The ledger decides whether the stored value stays.
 		from, err := change(&next)
 		if err != nil {
 			return err
@@ -225,9 +244,9 @@ func (s *Service) modify(
 
 // Update applies a patch to a webhook. It fails with KindInvalid if a field is invalid, and KindNotFound if the webhook
 // does not exist.
-func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.WebhookFields]) (api.Webhook, error) {
+func (s *Service) Update(ctx context.Context, call api.Call, in api.Patch[api.WebhookInput]) (api.Webhook, error) {
 	return s.modify(ctx, call, func(w *directory.Webhook) (*directory.EventPosition, error) {
-		fields, err := ledger.ApplyPatch(in, api.WebhookFields(w.WebhookFields))
+		fields, err := ledger.ApplyPatch(in, api.WebhookInput{WebhookFields: toAPIFields(w)})
 		if err != nil {
 			return nil, err
 		}
@@ -279,6 +298,11 @@ func (s *Service) SendTestEvent(ctx context.Context, call api.Call, _ api.None) 
 	}
 	test := events.PositionedEvent{
 		Event: api.Event{Type: typeTest, Time: s.Now().UTC(), Organization: call.Organization, ID: "test." + s.NewID()},
+	}
+	if w.IsStream() {
+		b := newBatch(w)
+		b.add(&api.StreamEntry{Event: test.Event, Message: "This is a test of the log stream."})
+		return toAPIDelivery(s.attempt(ctx, w, directory.Delivery{Type: typeTest}, b.payload(), new(expediteState))), nil
 	}
 	return toAPIDelivery(s.deliver(ctx, w, &test, new(expediteState))), nil
 }

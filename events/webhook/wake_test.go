@@ -209,7 +209,7 @@ func TestRun_followsChangesToWebhooks(t *testing.T) {
 		w.runSenders(t, always)
 		call := api.Call{Organization: acme, ID: w.createWebhook(t, r, "user.created").ID}
 		setPaused := func(paused bool) {
-			patch, _ := api.NewPatch[api.WebhookFields](map[string]bool{"paused": paused})
+			patch, _ := api.NewPatch[api.WebhookInput](map[string]bool{"paused": paused})
 			if _, err := w.Update(t.Context(), call, patch); err != nil {
 				t.Fatal(err)
 			}

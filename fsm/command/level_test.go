@@ -22,7 +22,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		switch {
 		case slices.Contains(level1Samples, p), slices.Contains(reusedRecordSamples, p), p.Kind() == command.KindRaiseLevel:
 			want = 1
-		case slices.Contains(level25Samples, p), slices.Contains(certificateSamples, p), slices.Contains(signInDetailsSamples, p):
+		case slices.Contains(level25Samples, p), slices.Contains(certificateSamples, p), slices.Contains(signInDetailsSamples, p),
+			slices.Contains(streamSamples, p):
 			want = command.Level25
 		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
 			want = command.Level8

@@ -17,6 +17,9 @@ type PutWebhook struct {
 	Previous  []byte
 	SetCursor bool
 	From      directory.EventPosition
+	// NewHeaderValue replaces the sealed value of a log stream's header. If it is empty, the stream keeps its value as long as the URL
+	// and the header's name stay the same.
+	NewHeaderValue []byte
 }
 
 func (*PutWebhook) Kind() Kind { return KindPutWebhook }
@@ -28,6 +31,7 @@ func (p *PutWebhook) fields(f wire.Fields) {
 	wire.Blob(f, &p.Previous)
 	f.Bool(&p.SetCursor)
 	record.EventPosition(f, &p.From)
+	f.Later(wire.Level25, func(f wire.Fields) { wire.Blob(f, &p.NewHeaderValue) })
 }
 
 // DeleteWebhook deletes a webhook of the organization or the region.
@@ -45,6 +49,7 @@ type AckWebhook struct {
 	Failing  directory.Time
 	Attempts []directory.Delivery
 	Resume   directory.Time // earliest time of the next delivery, as requested by the receiver
+	Reported uint64         // the count of pruned entries that the receiver of a log stream has been told of
 }
 
 func (*AckWebhook) Kind() Kind { return KindAckWebhook }
@@ -54,5 +59,8 @@ func (w *AckWebhook) fields(f wire.Fields) {
 	record.EventPosition(f, &w.Cursor)
 	wire.Int(f, &w.Failing)
 	wire.List(f, &w.Attempts, record.Delivery)
-	f.Later(wire.Level6, func(f wire.Fields) { wire.Int(f, &w.Resume) })
+	f.Later(wire.Level6, func(f wire.Fields) {
+		wire.Int(f, &w.Resume)
+		f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &w.Reported) })
+	})
 }

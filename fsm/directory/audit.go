@@ -20,6 +20,10 @@ type AuditRow struct {
 	Organization OrganizationID // in the region's log, the organization that was created or deleted
 	Changes      []AuditChange
 	AuditLink
+
+	// Address is the IP address of the actor, if that is one of the organization's users or API keys. It is in neither the hash nor
+	// an export, so an erasure can simply clear it.
+	Address string
 }
 
 // AuditChange holds the old and new values of a field. Both are empty if the field is a secret or if the values
@@ -124,6 +128,7 @@ const (
 // Truncate returns a copy of the row with its values shortened to their maximum lengths.
 func (r AuditRow) Truncate() *AuditRow {
 	r.Actor = Truncate(r.Actor, maxSyncName)
+	r.Address = Truncate(r.Address, MaxSessionText)
 	r.Subject = Truncate(r.Subject, maxAuditSubject)
 	r.Detail = Truncate(r.Detail, MaxAuditDetail)
 	r.Changes = slices.Clone(r.Changes[:min(len(r.Changes), maxAuditChanges)])

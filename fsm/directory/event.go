@@ -1,6 +1,9 @@
 package directory
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // EventKind is the type of an event in the change feed. The values are stored and must not be renumbered.
 type EventKind uint8
@@ -89,6 +92,9 @@ func (k EventKind) String() string {
 	}
 	return ""
 }
+
+// EventTypes returns the types of all events that the feed stores.
+func EventTypes() []string { return slices.Clone(eventNames[1:]) }
 
 // OutlivesOrganization reports whether rows of this kind remain after their organization is deleted or moved. Such rows
 // appear only in the region's feed.

@@ -84,6 +84,12 @@ const DetailArrived = "arrived"
 // DetailGone is the Detail of a MessageWebhook when the receiver responded with 410 Gone.
 const DetailGone = "gone"
 
+// The Details of a MessageWebhook about a log stream.
+const (
+	DetailStreamFailing = "stream"
+	DetailStreamPruned  = "pruned"
+)
+
 // DetailResumed is the Detail of a MessageSuspended when the suspension was lifted.
 const DetailResumed = "resumed"
 

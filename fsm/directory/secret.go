@@ -13,6 +13,9 @@ func (id ConnectionID) SecretRow() SecretRow { return SecretRow{string(id), "cli
 // SecretRow returns the location of a webhook's secret.
 func (id WebhookID) SecretRow() SecretRow { return SecretRow{string(id), "webhook_secret"} }
 
+// HeaderRow returns the location of the value of a log stream's header.
+func (id WebhookID) HeaderRow() SecretRow { return SecretRow{string(id), "webhook_header"} }
+
 // SigningKeySecretRow returns the location of one of the region's signing keys.
 func SigningKeySecretRow(id string) SecretRow { return SecretRow{id, "signing_key"} }
 
@@ -44,7 +47,9 @@ func (c *Connection) Secrets() []Secret {
 func (cr *ConnectionRequest) Secrets() []Secret {
 	return cr.Connection.SecretRow().toSecrets(&cr.ClientSecret)
 }
-func (w *Webhook) Secrets() []Secret    { return w.ID.SecretRow().toSecrets(&w.Secret, &w.Previous) }
+func (w *Webhook) Secrets() []Secret {
+	return append(w.ID.SecretRow().toSecrets(&w.Secret, &w.Previous), w.ID.HeaderRow().toSecrets(&w.HeaderValue)...)
+}
 func (k *SigningKey) Secrets() []Secret { return SigningKeySecretRow(k.ID).toSecrets(&k.Private) }
 
 // ResealedSecret holds the old and new ciphertext of a secret that was re-encrypted, either with another key or for another

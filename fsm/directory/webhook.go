@@ -17,20 +17,25 @@ type Webhook struct {
 	WebhookFields
 	Secret   seal.Sealed // signing secret, sealed for this organization and webhook (see WebhookID.SecretRow)
 	Previous seal.Sealed // previous signing secret, sealed like Secret; during a rotation, events are signed with both
-	Actor    string
-	Created  Time
-	Modified Time
-	Version  uint64
+	// HeaderValue is the value of a log stream's header, sealed for WebhookID.HeaderRow. It is removed when URL or HeaderName changes.
+	HeaderValue seal.Sealed
+	Actor       string
+	Created     Time
+	Modified    Time
+	Version     uint64
 	WebhookProgress
 }
 
-// WebhookFields holds the configurable fields of a webhook. The fields and their order must match api.WebhookFields.
+// WebhookFields holds the configurable fields of a webhook.
 type WebhookFields struct {
 	Name       string
 	URL        string
 	Types      []string // event types to send, or prefixes such as "user."; see SubscribesTo for an empty list
 	Paused     bool
 	Attributes []string // user attributes that the webhook receives
+
+	Format     StreamFormat // empty unless the webhook is a log stream
+	HeaderName string       // name of the header that carries a log stream's credential
 }
 
 // WebhookProgress holds the delivery state of a webhook. Changing it does not change the webhook's version.
@@ -41,6 +46,7 @@ type WebhookProgress struct {
 	Deliveries []Delivery    // most recent attempts, oldest first
 	Gone       Time          // when the webhook was paused because the receiver returned 410 Gone; 0 otherwise
 	Resume     Time          // earliest time of the next attempt, as requested by the receiver
+	Pruned     PrunedEntries // only for a log stream
 }
 
 // Delivery is one attempt to deliver an event.
@@ -51,6 +57,7 @@ type Delivery struct {
 	Status         int // HTTP status; 0 if there was no response
 	DurationMillis int
 	Problem        string // why there was no response
+	Entries        int    // size of a log stream's batch, whose last position is Event
 }
 
 const (
@@ -78,12 +85,19 @@ func isLogEventType(eventType string) bool {
 }
 
 // SubscribesToLogs reports whether the webhook subscribes to any log events.
-func (w *Webhook) SubscribesToLogs() bool { return slices.ContainsFunc(w.Types, isLogEventType) }
+func (w *Webhook) SubscribesToLogs() bool {
+	return w.receivesEverything() || slices.ContainsFunc(w.Types, isLogEventType)
+}
 
-// SubscribesTo reports whether the webhook subscribes to events of the given type. An empty list of types does not
-// include log events. Nor does it include submitted requests or held sign-ins, so that
-// existing receivers get no new type after an upgrade.
+func (w *Webhook) receivesEverything() bool { return w.IsStream() && len(w.Types) == 0 }
+
+// SubscribesTo reports whether the webhook subscribes to events of the given type. For a log stream, an empty list of types
+// includes everything. For an ordinary webhook, it does not include log events. Nor does it include submitted requests or held
+// sign-ins, so that existing receivers get no new type after an upgrade.
 func (w *Webhook) SubscribesTo(eventType string) bool {
+	if w.receivesEverything() {
+		return true
+	}
 	if len(w.Types) == 0 {
 		return !isLogEventType(eventType) && !slices.Contains(eventNames[ConnectionRequestSubmittedEvent:], eventType)
 	}
@@ -114,7 +128,7 @@ func (w *Webhook) ValidateWithEventsUpTo(newest EventKind) error {
 			return Errorf(KindInvalid, "types", "unknown event type %q", Truncate(t, maxNameLength))
 		}
 	}
-	return nil
+	return w.validateStream()
 }
 
 // IsGone reports whether the receiver responded with 410 Gone, which means that it wants no more events.

@@ -117,7 +117,11 @@ func (s *State) skipOverflowingEvents(o *Organization, rows []*directory.EventRo
 		return rows
 	}
 	for row := range o.events.rows.All() {
+		s.countPrunedEvent(o, row)
 		tree.Delete(&s.events.rows, row)
+	}
+	for _, row := range rows[:last+1] {
+		s.countPruned(o, row.Kind.String(), row.EventPosition, row.LastPosition())
 	}
 	empty := newFeed()
 	o.events.rows, o.feed.deletions, o.feed.byUser, o.feed.size = tree.New(lessEvent), empty.deletions, empty.byUser, 0
@@ -207,6 +211,7 @@ func (s *State) trimEvents(o *Organization, maxRows int) (rows int) {
 		if !ok || o.feed.size <= limits.Size && s.retentionTime(s.at) < oldest.at+limits.Age {
 			break
 		}
+		s.countPrunedEvent(o, oldest)
 		s.dropEvent(o, oldest)
 		o.feed.droppedUpTo = oldest.lastPosition()
 	}
@@ -238,6 +243,7 @@ func (s *State) trimRegionEvents() {
 	}
 	for _, row := range oldest {
 		if o, ok := s.WritableOrganization(row.common.Organization); ok {
+			s.countPrunedEvent(o, row)
 			s.dropEvent(o, row)
 			o.feed.droppedUpTo = row.lastPosition()
 		}

@@ -30,6 +30,9 @@ type logKind struct {
 	retention func(s *directory.Settings, users int) directory.Retention // from level 17 on
 	checkRows func(*checker, *Organization) error                        // calls packed.Format.Check
 	dropFirst func(*State, *Organization)                                // nil if nothing else depends on the rows
+
+	eventType  string // type or prefix of the rows' events; empty if log streams do not send the rows
+	feedOffset uint32 // added to a row's ordinal in the feed
 }
 
 // The logs that travel with an organization, and the end of its sessions, which belongs to the feed. Snapshots refer to a log by
@@ -56,6 +59,7 @@ func (k *logKind) expiry(o *Organization, settings *directory.Settings) director
 // trim drops the oldest rows while they expire at the given time or earlier, and returns their number.
 func (k *logKind) trim(s *State, o *Organization, at directory.Time, maxRows int) (rows int) {
 	for ; rows < maxRows && k.expiry(o, s.settings) <= at; rows++ {
+		k.countPrunedRow(s, o)
 		if k.dropFirst != nil {
 			k.dropFirst(s, o)
 		} else {

@@ -18,7 +18,7 @@ var (
 // nameKey returns the key of a name or an ID.
 func nameKey(name string) LogKey { return packed.TextKey(directory.SearchKey(name)) }
 
-// actorKey returns the key of a change's actor. It differs from nameKey, because an erasure need not read an administrator's changes.
+// actorKey returns the key of a change's actor. It differs from nameKey, so that a search can tell the two apart.
 func actorKey(name string) LogKey { return nameKey(name) + 1 }
 
 // appendNameKeys appends the keys that let NameKeys find a row by a name in it.

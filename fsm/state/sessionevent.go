@@ -57,6 +57,7 @@ func (s *State) addSessionEvents(o *Organization, rows []*directory.EventRow) []
 
 func (s *State) dropFirstSessionEvent(o *Organization) {
 	o.feed.sessionsDroppedUpTo, _ = o.feed.sessions.First()
+	s.countPruned(o, directory.SessionEnded.String(), o.feed.sessionsDroppedUpTo, o.feed.sessionsDroppedUpTo)
 	o.feed.sessions.DropFirst()
 	s.sessionsDroppedUpTo = laterOf(s.sessionsDroppedUpTo, o.feed.sessionsDroppedUpTo)
 }

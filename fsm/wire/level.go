@@ -60,5 +60,6 @@ const (
 	// the delay of deletions after a jump; kept SAML certificates
 	// the use of each SCIM credential, and the mark that it is retired; the members of a group in the sync log
 	// each account's last sign-in
+	// log streams, and IP addresses in the audit log
 	Level25 = 25
 )

@@ -37,6 +37,7 @@ type Permission struct {
 // Caller is the user or API key that runs an operation.
 type Caller struct {
 	Actor        string // the caller's identifier in the ledger
+	Address      string // IP address of the request, for the audit log; empty for the operator
 	Authority    Authority
 	Name         string // display name for console pages
 	User         string // ID of the signed-in user; empty for the operator, break-glass sessions, API keys and setup links

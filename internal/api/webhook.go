@@ -4,48 +4,60 @@ import "time"
 
 // WebhookOperations are the operations on webhooks.
 type WebhookOperations struct {
-	CreateWebhook         Operation[WebhookFields, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for *" is:"made" more:"Events are delivered in order, at least once, and are signed according to the Standard Webhooks specification. The webhook receives only events that occur after its creation."`
-	ListWebhooks          Operation[None, Webhooks]                `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks for *"`
-	GetWebhook            Operation[None, Webhook]                 `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook for *, including its recent deliveries"`
-	UpdateWebhook         Operation[Patch[WebhookFields], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook for *"`
-	DeleteWebhook         Operation[None, None]                    `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook for *"`
-	RotateWebhookSecret   Operation[None, CreatedWebhook]          `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret of a webhook for *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
-	FinishWebhookRotation Operation[None, Webhook]                 `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish rotating the signing secret of a webhook for *"`
-	ReplayWebhook         Operation[WebhookReplay, Webhook]        `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events on a webhook for *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips an event that cannot be delivered."`
-	TestWebhook           Operation[None, Delivery]                `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook for *" is:"asks-others"`
+	CreateWebhook         Operation[WebhookInput, CreatedWebhook] `call:"POST /webhooks" may:"owner events:write" doc:"Create a webhook for *" is:"made" more:"Events are delivered in order, at least once, and are signed according to the Standard Webhooks specification. The webhook receives only events that occur after its creation."`
+	ListWebhooks          Operation[None, Webhooks]               `call:"GET /webhooks" may:"owner events:read" doc:"List the webhooks for *"`
+	GetWebhook            Operation[None, Webhook]                `call:"GET /webhooks/:webhook" may:"owner events:read" doc:"Get a webhook for *, including its recent deliveries"`
+	UpdateWebhook         Operation[Patch[WebhookInput], Webhook] `call:"PATCH /webhooks/:webhook" may:"owner events:write" doc:"Update a webhook for *"`
+	DeleteWebhook         Operation[None, None]                   `call:"DELETE /webhooks/:webhook" may:"owner events:write" doc:"Delete a webhook for *"`
+	RotateWebhookSecret   Operation[None, CreatedWebhook]         `call:"POST /webhooks/:webhook/rotate-secret" may:"owner events:write" doc:"Rotate the signing secret of a webhook for *" is:"refuses=409" more:"Until you finish the rotation, events are signed with both the new and the previous secret."`
+	FinishWebhookRotation Operation[None, Webhook]                `call:"POST /webhooks/:webhook/finish-rotation" may:"owner events:write" doc:"Finish rotating the signing secret of a webhook for *"`
+	ReplayWebhook         Operation[WebhookReplay, Webhook]       `call:"POST /webhooks/:webhook/replay" may:"owner events:write" doc:"Replay or skip events on a webhook for *" is:"query refuses=409|410" more:"Resends events with their original IDs, or skips an event that cannot be delivered."`
+	TestWebhook           Operation[None, Delivery]               `call:"POST /webhooks/:webhook/test" may:"owner events:write" doc:"Send a test event to a webhook for *" is:"asks-others"`
 }
 
 // WebhookFields holds the editable fields of a webhook.
 type WebhookFields struct {
 	Name       string   `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the webhook"`
 	URL        string   `json:"url" is:"required length=2000 text=url" flag:"to" usage:"URL that receives events as POST requests"`
-	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, all events are sent, except for log entries, connection_request.submitted and held_sign_in.… events."`
+	Types      []string `json:"types" is:"items=30 text=word" none:"all" flag:"type" usage:"event type to send, or a type prefix such as \"user.\"" doc:"The events to send. Each entry is an event type, or a prefix that ends with a dot, such as \"user.\". If empty, a log stream gets everything, and any other webhook gets all events except for log entries, connection_request.submitted and held_sign_in.… events."`
 	Paused     bool     `json:"paused" flag:"paused" usage:"pause delivery; use --paused=false to resume without skipping events"`
 	Attributes []string `json:"attributes" is:"items=100 length=400 text=word" none:"none" flag:"attribute" usage:"user attribute that the webhook receives, such as department" doc:"The user attributes that the webhook receives. An organization can withhold any of these attributes."`
+
+	Format     string `json:"format,omitempty" is:"enum=json_lines|json_array|splunk" flag:"format" usage:"create a log stream for a SIEM, which sends batches in this format" doc:"Makes the webhook a log stream, which sends batches of entries in this format and never skips one by itself. Only an organization can have log streams. A stream's format can be changed, but a stream cannot become an ordinary webhook, nor the reverse. Omitted for an ordinary webhook."`
+	HeaderName string `json:"header_name,omitempty" is:"length=100 text=word" flag:"header-name" usage:"name of the header that carries a log stream's token, such as Authorization" doc:"The name of the header that carries a log stream's token, such as Authorization. An empty string removes the header."`
+}
+
+// WebhookInput is a request to create or update a webhook.
+type WebhookInput struct {
+	WebhookFields
+	HeaderValue Secret `json:"header_value,omitempty" is:"length=4096 writeonly text=credential" flag:"header-value-file" usage:"file containing the header's value, or - for standard input" doc:"The value of the header. It is never returned, and is deleted when the URL changes. If omitted or empty, the stored value is kept."`
 }
 
 // Webhook describes a webhook and its delivery status. It does not include the signing secret.
 type Webhook struct {
 	ID string `json:"id"`
 	WebhookFields
-	Rotating     bool       `json:"rotating" doc:"Whether events are also signed with the previous secret."`
-	Cursor       string     `json:"cursor" doc:"The ID of the last event that was delivered or skipped."`
-	FailingSince *time.Time `json:"failing_since" label:"failing since" none:"no" doc:"The time of the first failed attempt to deliver the pending event. Null if delivery is not failing."`
-	GoneSince    *time.Time `json:"gone_since" label:"gone since" none:"no" doc:"The time at which the webhook was paused because the receiver returned 410 Gone. Null if the webhook is not paused for this reason. To resume delivery without skipping events, set \"paused\" to false."`
-	ResumeAt     *time.Time `json:"waits_until" label:"waits until" none:"no" doc:"The time at which delivery will resume. Null unless the receiver requested a delay with a Retry-After header."`
-	Created      time.Time  `json:"created_at"`
-	Modified     time.Time  `json:"updated_at"`
-	Deliveries   []Delivery `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
+	Rotating       bool           `json:"rotating" doc:"Whether events are also signed with the previous secret."`
+	Cursor         string         `json:"cursor" doc:"The ID of the last event that was delivered or skipped."`
+	FailingSince   *time.Time     `json:"failing_since" label:"failing since" none:"no" doc:"The time of the first failed attempt to deliver the pending event. Null if delivery is not failing."`
+	GoneSince      *time.Time     `json:"gone_since" label:"gone since" none:"no" doc:"The time at which the webhook was paused because the receiver returned 410 Gone. Null if the webhook is not paused for this reason. To resume delivery without skipping events, set \"paused\" to false."`
+	ResumeAt       *time.Time     `json:"waits_until" label:"waits until" none:"no" doc:"The time at which delivery will resume. Null unless the receiver requested a delay with a Retry-After header."`
+	HasHeaderValue bool           `json:"has_header_value,omitempty" doc:"Whether a value is stored for the header of a log stream."`
+	Pruned         *PrunedEntries `json:"pruned,omitempty" doc:"The entries that were pruned before a log stream could deliver them. Omitted if there were none."`
+	Created        time.Time      `json:"created_at"`
+	Modified       time.Time      `json:"updated_at"`
+	Deliveries     []Delivery     `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`
 }
 
 // Delivery is one attempt to deliver an event.
 type Delivery struct {
-	Event          string    `json:"event" doc:"The ID of the event. Empty for a test event."`
+	Event          string    `json:"event" doc:"The ID of the event. For a log stream, the position at which the batch ends. Empty for a test event."`
 	Type           string    `json:"type"`
 	Time           time.Time `json:"time"`
 	Status         int       `json:"status" doc:"The HTTP status of the response, or 0 if there was no response."`
 	DurationMillis int       `json:"duration_ms"`
 	Problem        string    `json:"problem,omitempty" doc:"The error message if no response was received, or the redirect URL if the response was a redirect."`
+	Entries        int       `json:"entries,omitempty" doc:"The number of entries in the batch of a log stream."`
 }
 
 // CreatedWebhook is a webhook with its new signing secret. No other response includes the secret.
@@ -62,5 +74,5 @@ type Webhooks struct {
 // WebhookReplay is a request to resume a webhook's deliveries from a different position in the event feed.
 type WebhookReplay struct {
 	After string `json:"after" is:"length=60 text=word" flag:"after" usage:"resume delivery after this event; use \"oldest\" to resend as many as possible" doc:"Resume delivery after the event with this ID. The event can be before or after the webhook's current cursor. Use \"oldest\" to resend every event from the point at which the feed is complete."`
-	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is blocking delivery" doc:"Whether to skip the event that is blocking delivery. Cannot be combined with the \"after\" parameter."`
+	Skip  bool   `json:"skip" flag:"skip" usage:"skip the event that is blocking delivery" doc:"Whether to skip the event, or a log stream's batch, that is blocking delivery. Cannot be combined with the \"after\" parameter."`
 }

@@ -161,6 +161,11 @@ func (c userCollector) collectAudit(ctx context.Context) (err error) {
 		_, actor, _ := strings.Cut(r.Actor, ":")
 		return r.ID, r.At, actor == c.User.ID || r.Subject == c.User.ID || c.hasEmail(actor) || c.hasEmail(r.Subject)
 	})
+	for i := range c.Audit {
+		if row := &c.Audit[i]; row.Actor != "user:"+c.User.ID {
+			row.Address = "" // It is somebody else's personal data.
+		}
+	}
 	return err
 }
 

@@ -9,6 +9,10 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"domicile/events"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
 )
 
 // A delivery is a request that arrived at the webhook receiver.
@@ -86,6 +90,12 @@ func (sc *stepContext) deliverWebhooks() {
 
 func (w *world) hasUndeliveredEvents(o *organization) bool {
 	for _, hook := range w.runAsOperator(o.region, do.ListWebhooks.Spec, nil, o.id).decodeJSON().getObjects("webhooks") {
+		if hook.getString("format") != "" {
+			if w.isStreamBehind(o, hook.id()) {
+				return true
+			}
+			continue
+		}
 		rest := w.send(o.region, operator, http.MethodGet,
 			operationPath(do.ListEvents.Spec, o.id)+"?page_size=1&after="+hook.getString("cursor"), nil)
 		if !hook.getBool("paused") && (!rest.isSuccess() || len(rest.decodeJSON().getObjects("events")) > 0) {
@@ -93,4 +103,12 @@ func (w *world) hasUndeliveredEvents(o *organization) bool {
 		}
 	}
 	return false
+}
+
+// isStreamBehind reads the ledger, because the feed's API need not accept the cursor of a log stream.
+func (w *world) isStreamBehind(o *organization, id string) bool {
+	view := o.region.ledger.FSM.View()
+	stream, _ := view.Webhook(directory.OrganizationID(o.id), directory.WebhookID(id))
+	options := events.ReadOptions{Size: 1, Logs: true, AcceptsGaps: true}
+	return !stream.Paused && (events.NeedsSnapshot(stream.Cursor) || !events.IsUpToDate(view, api.Call{Organization: o.id}, stream.Cursor, options))
 }

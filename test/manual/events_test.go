@@ -104,7 +104,7 @@ var eventSections = []struct {
 	{
 		title: "Logs", notStored: true,
 		note: "The feed includes these events only with `logs=true`, and a webhook only if it subscribes to their types. For a sign-in, " +
-			"`log.subject` is the user. An audit event has a summary; the old and new values are only in the audit log itself.",
+			"`log.subject` is the user. An audit event has a summary; the old and new values are only in the audit log itself, and in [log streams](streams.md).",
 		types: []eventType{
 			{"audit.…", "The audit log got an entry. Its event completes the type, as in `audit.team.changed`.", "cause.actor log.subject log.detail"},
 			{"sign-in.succeeded", "A user signed in. `log.detail` is the method.", "log"},
@@ -116,6 +116,7 @@ var eventSections = []struct {
 		types: []eventType{
 			{"snapshot.end", "A snapshot is complete. Continue to read the feed after this event's `id`.", ""},
 			{"snapshot.needed", "A webhook may have missed events, a restored region has lost some, or the region's time was repaired. Read a snapshot.", ""},
+			{"stream.gap", "A [log stream](streams.md#gaps) has missed entries, or may have.", ""},
 			{"webhook.test", "Someone tested the webhook, as with `domicile webhook test`.", ""},
 		},
 	},

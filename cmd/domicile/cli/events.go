@@ -162,7 +162,8 @@ func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganizati
 func newWebhookCommand() *cobra.Command {
 	t, do := new(target), api.Do.Region
 	res := resource[api.CreatedWebhook]{
-		target: t, columns: "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, ID id",
+		target:    t,
+		columns:   "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, FORMAT format, ID id",
 		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
 		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
 			for _, delivery := range w.Deliveries {
@@ -174,10 +175,12 @@ func newWebhookCommand() *cobra.Command {
 			return rows
 		},
 	}
-	cmd := newCommandGroup("webhook", "Manage webhooks, which deliver events to your URLs", t,
+	cmd := newCommandGroup("webhook", "Manage webhooks and log streams, which deliver events to your URLs", t,
 		newShowCommand(res, "create", do.CreateWebhook,
 			"Create a webhook and print its signing secret, which is shown only once",
-			"domicile webhook create --name Product --to https://product.example/events --type user."),
+			"domicile webhook create --name Product --to https://product.example/events --type user.",
+			"domicile webhook create --of acme --name SIEM --to https://splunk.acme.example/services/collector/event \\\n"+
+				"  --format splunk --header-name Authorization --header-value-file token.txt"),
 		newListCommand(res, "list", do.ListWebhooks, "List webhooks", "domicile webhook list --of acme"),
 		newShowCommand(res, "get", do.GetWebhook, "Show a webhook and its recent deliveries"),
 		newShowCommand(res, "update", do.UpdateWebhook, "Update the specified fields of a webhook",

@@ -59,3 +59,20 @@ func TestAuditVerify_acceptsReleasedExportsAndExplainsChanges(t *testing.T) {
 		}
 	}
 }
+
+// A node of v0.41 wrote the first two exports, and erased a user in between. The third is from the same region after its upgrade, when
+// the log had an entry with an IP address.
+func TestAuditVerify_continuesExportsAcrossUpgrade(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/audit-v0.41/"
+	for _, args := range [][]string{
+		{dir + "earlier.jsonl"},
+		{dir + "later.jsonl", "--after", dir + "earlier.jsonl"},
+		{dir + "upgraded.jsonl", "--after", dir + "earlier.jsonl"},
+		{dir + "upgraded.jsonl", "--after", dir + "later.jsonl"},
+	} {
+		if out, errMsg, code := (&shell{t: t}).runRaw("", append([]string{"audit", "verify", "--ca", dir + "ca.pem"}, args...)...); code != 0 {
+			t.Errorf("%v: exit %d: %s%s", args, code, out, errMsg)
+		}
+	}
+}

@@ -56,7 +56,7 @@ func describeSignIn(row *directory.SignIn) any {
 }
 
 func describeAuditRow(row *directory.AuditRow) any {
-	return []any{row.Actor, row.Subject, row.Detail, row.Changes}
+	return []any{row.Actor, row.Subject, row.Detail, row.Changes, row.Address}
 }
 
 func writeRows[T any](text *bytes.Buffer, rows iter.Seq[T], describe func(T) any) {

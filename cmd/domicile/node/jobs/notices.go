@@ -279,6 +279,16 @@ var notices = [...]notice{
 		summary: "The application responded with 410 Gone, so we stopped sending events for {organization} to this webhook.",
 		advice:  "If this is intended, delete the webhook. Otherwise, fix the application and restart the webhook. Delivery resumes where it left off.",
 	}, {
+		kind: directory.MessageWebhook, detail: directory.DetailStreamFailing, to: ownerRecipients, page: webhookPage,
+		subject: "A log stream for {organization} is failing",
+		summary: "Your SIEM has not accepted any entries for 15 minutes. We keep retrying, and skip nothing.",
+		advice:  "Check the responses and fix the problem. Entries that wait for too long are pruned from the logs.",
+	}, {
+		kind: directory.MessageWebhook, detail: directory.DetailStreamPruned, to: ownerRecipients, page: webhookPage,
+		subject: "A log stream for {organization} has lost entries",
+		summary: "Some entries were pruned from the logs before your SIEM received them. They cannot be sent anymore.",
+		advice:  "The stream’s page shows how many. If the stream is still failing, fix it so that no more are lost.",
+	}, {
 		kind: directory.MessageWebhook, to: ownerRecipients, page: webhookPage,
 		subject: "A webhook for {organization} is failing",
 		summary: "Delivery of an event has been failing for 15 minutes. Later events are on hold, except those that revoke a user’s access.",

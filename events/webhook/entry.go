@@ -1,0 +1,189 @@
+package webhook
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+
+	"domicile/events"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+	"domicile/internal/api"
+)
+
+// entryBuilder turns the events of one batch into entries. It reads names from the view that the events came from, and keeps nothing
+// between attempts, so no retry sends what has been erased since.
+type entryBuilder struct {
+	view     *state.View
+	o        *state.Organization // nil if the organization has moved away
+	mentions func(*directory.AuditRow) []api.Mention
+	actors   map[string]api.StreamActor
+}
+
+func (s *Service) newEntryBuilder(view *state.View, w *directory.Webhook) *entryBuilder {
+	o, _ := view.Organization(w.Organization)
+	return &entryBuilder{
+		view: view, o: o, actors: make(map[string]api.StreamActor),
+		mentions: func(row *directory.AuditRow) []api.Mention { return s.Mentions(view, o, row) },
+	}
+}
+
+func (b *entryBuilder) build(event *events.PositionedEvent) *api.StreamEntry {
+	entry := &api.StreamEntry{Event: event.Event}
+	if b.o == nil {
+		entry.Cause, entry.Message = nil, entry.Type
+		return entry
+	}
+	entry.OrganizationName = b.o.Record().Name
+	if event.Cause != nil {
+		entry.Actor = new(b.findActor(event.Cause.Actor))
+		if entry.Actor.Type == actorOperator {
+			entry.Cause = &api.EventCause{Actor: actorOperator, Request: event.Cause.Request}
+		}
+	}
+	switch {
+	case event.AuditRow != nil:
+		b.addAuditRow(entry, event.AuditRow)
+	case event.SignInRow != nil:
+		b.addSignIn(entry, event.SignInRow)
+	case entry.User != nil && entry.User.UserName == "": // The events about a user's record have the names of their time.
+		entry.User = b.withNames(*entry.User)
+	}
+	entry.Message = summarize(entry)
+	return entry
+}
+
+// withNames adds a user's current names. An erased user has none.
+func (b *entryBuilder) withNames(user api.EventUser) *api.EventUser {
+	if found := b.o.UserIncludingDeleted(directory.ResourceID(user.ID)); found != nil {
+		user.UserName, user.DisplayName, user.Emails = found.UserName, found.DisplayName, found.Emails
+	} else if member, ok := b.o.Group(directory.ResourceID(user.ID)); ok {
+		user.DisplayName = member.DisplayName
+	}
+	return &user
+}
+
+func (b *entryBuilder) addAuditRow(entry *api.StreamEntry, row *directory.AuditRow) {
+	entry.Actor.Address = row.Address
+	for _, change := range row.Changes {
+		entry.Changes = append(entry.Changes, api.AuditChange{Field: change.Field, Old: change.Old, New: change.New})
+	}
+	for _, m := range b.mentions(row) {
+		if m.ID == row.Subject {
+			entry.Subject = &m
+		} else if m.ID != entry.Actor.ID && !slices.Contains(entry.Mentions, m) {
+			entry.Mentions = append(entry.Mentions, m)
+		}
+	}
+	if b.o.UserIncludingDeleted(directory.ResourceID(row.Subject)) != nil {
+		entry.User = b.withNames(api.EventUser{ID: row.Subject})
+	}
+}
+
+// addSignIn copies only chosen fields. What the identity provider sent with a refusal is unverified, and stays in the console.
+func (b *entryBuilder) addSignIn(entry *api.StreamEntry, row *directory.SignIn) {
+	entry.SignIn = &api.StreamSignIn{
+		Method: row.Method.String(), Email: row.Email, Session: string(row.Session), Connection: string(row.Connection),
+		Reason: row.Reason, Reference: row.Reference, More: row.More,
+	}
+	if c, ok := b.o.Connection(row.Connection); ok {
+		entry.SignIn.ConnectionName = cmp.Or(c.Name, c.Issuer)
+	}
+	if row.User != "" {
+		entry.User = b.withNames(api.EventUser{ID: string(row.User)})
+	}
+}
+
+const (
+	actorOperator = "operator"
+	actorKey      = "key"
+	actorSystem   = "system"
+)
+
+// actorTypes maps the first part of an actor in the ledger to its type in a log stream. All other actors are the system.
+var actorTypes = map[string]string{
+	"operator": actorOperator, "key": actorKey, "user": "user", "break-glass": "break_glass", directory.ActorSetupLink: "setup_link",
+	"token": "directory_sync", "client": "directory_sync", "connection": "connection", "application": "application",
+}
+
+func (b *entryBuilder) findActor(actor string) api.StreamActor {
+	found, ok := b.actors[actor]
+	if !ok {
+		found = b.lookUpActor(actor)
+		b.actors[actor] = found
+	}
+	return found
+}
+
+func (b *entryBuilder) lookUpActor(actor string) api.StreamActor {
+	prefix, id, _ := strings.Cut(actor, ":")
+	found := api.StreamActor{Type: cmp.Or(actorTypes[prefix], actorSystem), ID: id}
+	for _, m := range b.mentions(&directory.AuditRow{Actor: actor}) {
+		found.Name = m.Name
+	}
+	if user := b.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
+		found.UserName = user.UserName
+	}
+	if actor == directory.ActorUserPrefix+"root" { // The root user acts without an ID on the pages for passkeys.
+		found.Name = b.o.Record().RootEmail
+	}
+	if found.Type == actorKey && found.Name == "" {
+		found.Name = findKeyName(b.o.FindAuditRows, id)
+	}
+	if found.Type == actorOperator || (found.Type == actorKey && found.Name == "" && b.isOperatorKey(id)) {
+		return api.StreamActor{Type: actorOperator, Name: actorOperator}
+	}
+	return found
+}
+
+// isOperatorKey reports whether a key is or was one of the region's.
+func (b *entryBuilder) isOperatorKey(id string) bool {
+	_, exists := b.view.Key("", directory.KeyID(id))
+	return exists || findKeyName(b.view.FindRegionAuditRows, id) != ""
+}
+
+// findKeyName returns the name that an audit log has for a key, which may have been revoked since.
+func findKeyName(find func(state.LogQuery) iter.Seq[*directory.AuditRow], id string) string {
+	for row := range find(state.LogQuery{Keys: state.TextKeys(id)}) {
+		if row.Subject == id && row.Detail != "" {
+			return row.Detail
+		}
+	}
+	return ""
+}
+
+// summarize returns one line for a SIEM's list, such as "team.member.added: Ann Lee, Support, member (by Okta)".
+func summarize(entry *api.StreamEntry) string {
+	var names []string
+	add := func(name string) {
+		if name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if entry.User != nil {
+		add(cmp.Or(entry.User.DisplayName, entry.User.UserName))
+	}
+	if entry.Subject != nil {
+		add(entry.Subject.Name)
+	}
+	if entry.Group != nil {
+		add(entry.Group.DisplayName)
+	}
+	if entry.Team != nil {
+		add(entry.Team.Name)
+	}
+	if entry.SignIn != nil {
+		add(entry.SignIn.Email)
+		add(entry.SignIn.Reason)
+	}
+	add(entry.Role)
+	line := entry.Type
+	if len(names) > 0 {
+		line += ": " + strings.Join(names, ", ")
+	}
+	if entry.Actor != nil {
+		line += " (by " + cmp.Or(entry.Actor.Name, entry.Actor.Type) + ")"
+	}
+	return line
+}

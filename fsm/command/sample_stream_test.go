@@ -1,0 +1,32 @@
+package command_test
+
+import (
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+)
+
+// streamSamples create a log stream as a ledger's third command, and record a batch.
+var streamSamples = []command.Payload{
+	&command.PutWebhook{
+		ID: "stream", Secret: []byte("sealed"), NewHeaderValue: []byte("sealed header"),
+		WebhookFields: directory.WebhookFields{
+			Name: "SIEM", URL: "https://siem.example/", Format: directory.FormatSplunk, HeaderName: "Authorization",
+		},
+	},
+	&command.AckWebhook{
+		ID: "stream", Before: directory.PositionBeforeSeq(3), Cursor: directory.EventPosition{Seq: 3, Ordinal: directory.OffsetAudit},
+		Reported: 2, Attempts: []directory.Delivery{{Type: "batch", At: start, Status: 200, Entries: 2}},
+	},
+}
+
+func TestCommand_addressNeedsLevel25(t *testing.T) {
+	c := sampleCommand(level1Samples[1])
+	c.Address, c.ProtectOwners = "192.0.2.7", true
+	encoded, level := c.EncodeWithLevel()
+	decoded, err := command.Decode(string(encoded))
+	if err != nil || level != command.Level25 || decoded.Address != c.Address || decoded.Actor != c.Actor || !decoded.ProtectOwners {
+		t.Errorf("decoded %+v at level %d: %v", decoded, level, err)
+	}
+}

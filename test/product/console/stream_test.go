@@ -1,0 +1,72 @@
+package console_test
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/test/product/regiontest"
+)
+
+func TestWebhookForm_keepsSubscriptionsWhenSaved(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	checked := regexp.MustCompile(`name="types" value="([^"]+)" checked`)
+	for _, fields := range []string{
+		`"types":[]`, `"types":["user.deactivated","audit.team.","role.","team.member.","sign-in.refused"]`,
+		`"format":"json_array","header_name":"DD-API-KEY","header_value":"siem-token"`,
+	} {
+		id := f.CreateResource("/webhooks", `{"name":"x","url":"https://localhost/",`+fields+`}`)
+		before, _ := f.ReadView().Webhook(f.ID, directory.WebhookID(id))
+		page := f.OpenPage("/webhooks/" + id).Body
+		form := url.Values{"do": {"save"}, "name": {"Renamed"}, "url": {before.URL}, "types": {""}}
+		for _, match := range checked.FindAllStringSubmatch(page, -1) {
+			form.Add("types", match[1])
+		}
+		f.SubmitAsOwner("/webhooks/"+id, form)
+		after, _ := f.ReadView().Webhook(f.ID, before.ID)
+		if after.Name != "Renamed" || after.Format != before.Format || !slices.Equal(after.HeaderValue, before.HeaderValue) ||
+			!slices.Equal(slices.Sorted(slices.Values(after.Types)), slices.Sorted(slices.Values(before.Types))) {
+			t.Errorf("saving changed %+v to %+v", before.WebhookFields, after.WebhookFields)
+		}
+		if strings.Contains(page, "siem-token") {
+			t.Error("the page shows the header's value")
+		}
+	}
+}
+
+func TestWebhookForm_hasGroupForEveryEventType(t *testing.T) {
+	page := regiontest.NewAdminEnv(t).NewOrgFixture("acme").OpenPage("/webhooks").Body
+	for _, eventType := range append(directory.EventTypes(), directory.TypeAudit, directory.TypeSignIn) {
+		group, _, _ := strings.Cut(eventType, ".")
+		if !strings.Contains(page, `value="`+eventType+`"`) || !strings.Contains(page, `value="`+group+`."`) {
+			t.Errorf("%s or its group has no checkbox", eventType)
+		}
+	}
+}
+
+func TestConsole_reportsProblemsOfLogStream(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	id := f.CreateResource("/webhooks", `{"name":"SIEM","url":"https://localhost/","format":"splunk","header_name":"X-Key","header_value":"x"}`)
+	w, _ := f.ReadView().Webhook(f.ID, directory.WebhookID(id))
+	rows := slices.Repeat([]directory.SignIn{{Method: directory.SignInProvider, Reason: "inactive"}}, directory.MaxRefusalBatch)
+	f.Env.Ledger.MustApplyMany(f.ID, directory.MaxRefusals/len(rows)+1, func(int) command.Payload { return &command.RecordRefusals{Rows: rows} })
+	f.Propose(&command.AckWebhook{
+		ID: w.ID, Before: w.Cursor, Cursor: w.Cursor, Failing: w.Created, Attempts: []directory.Delivery{{Type: "batch", Status: 403, Entries: 9}},
+	})
+	f.SubmitAsOwner("/webhooks/"+id, url.Values{"do": {"save"}, "url": {"https://localhost/other"}})
+	for path, texts := range map[string][]string{
+		"":                {"A log stream is failing.", "A log stream has lost entries."},
+		"/webhooks/" + id: {"Skip this batch", "Batch of 9", "before they could be delivered: 100.", "was deleted when the URL changed"},
+	} {
+		page := f.OpenPage(path).Body
+		for _, text := range texts {
+			if !strings.Contains(page, text) {
+				t.Errorf("the page %q lacks %q", path, text)
+			}
+		}
+	}
+}
