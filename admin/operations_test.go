@@ -38,6 +38,7 @@ var operationsByAuthority = map[api.Authority]string{
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
 		listSignIns getSignIn previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
+		getReplacement startReplacement endReplacement startHandover listLeftovers removeLeftover moveLeftoverMappings
 		saveAccessReport saveSignedAccessReport getUserActivity listRetiredLinks resetLinks listSuspectLinks
 		listHolds getHold resolveHold resolveHolds createLink blockUser unblockUser listRefusedAccounts allowAccount allowTakeover`,
 	api.Administrator: `inviteUser sendInvitation listUsers saveUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive

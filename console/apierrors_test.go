@@ -38,6 +38,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		"../fsm/access.go", "../fsm/invitation.go", "../fsm/lifecycle.go", "../fsm/lossrestore.go",
 		"../fsm/hold.go", "../fsm/linkaccount.go", "../fsm/restriction.go", "../fsm/owner.go", "../fsm/role.go", "../fsm/root.go",
 		"../fsm/googlesync.go", "../scim/googlesync/*.go", "../httpapi/googleconsent.go",
+		"../fsm/replacement.go", "../fsm/state/replacement.go",
 		"../fsm/settings.go", "../fsm/team.go", "../fsm/user.go", "../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("found only %d error messages", found)

@@ -25,9 +25,10 @@ type connectPageData struct {
 	ExistingName  string     // name of the connection to change; empty for a new connection
 	// SwitchGuides lists the guides for the new protocol if the form switches an existing connection.
 	SwitchGuides    []idp.Provider
-	CanChangeGroups bool // the caller may change how groups are read from sign-ins
-	HasLegacy       bool // ConnectionSetup includes legacy values
-	RemovesLegacy   bool // the change removes the connection's legacy values
+	CanChangeGroups bool   // the caller may change how groups are read from sign-ins
+	HasLegacy       bool   // ConnectionSetup includes legacy values
+	RemovesLegacy   bool   // the change removes the connection's legacy values
+	ReplaceURL      string // URL of the task that replaces an existing connection's identity provider, if the caller may open it
 }
 
 // canChangeGroups mirrors the rule of the admin service, so that a form does not offer what would be refused.
@@ -103,6 +104,9 @@ func loadExistingConnectionForm(req *Request, id string, organization api.Organi
 		CanChangeGroups: canChangeGroups(req.Caller), HasLegacy: connection.Legacy != nil,
 	}
 	data.InitialValues.Set("connection", id)
+	if api.Do.StartReplacement.Allows(req.Caller) {
+		data.ReplaceURL = req.URL(replacePath + "?connection=" + url.QueryEscape(id))
+	}
 	addOfferedDomain(req, data.InitialValues)
 	completeInitialValues(data.InitialValues, data.Provider)
 	offerToKeepCertificates(data.InitialValues, connection.SAML, connection.SAMLCertificates)

@@ -80,6 +80,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
 		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
+		{api.Do.GetReplacement, l.checkReplacement},
 	} {
 		if check.requires.Allows(req.Caller) {
 			err = cmp.Or(err, check.run())

@@ -14,7 +14,11 @@ import (
 // additional connection.
 const setupPath = "/setup"
 
-var setupPages = buildSetupPages(setupSteps)
+var setupPages = buildGuidedPages(Page{Path: setupPath, Title: "Setup", File: "setup", Requires: api.Do.GetOrganization},
+	setupSteps, loadSetupFlow)
+
+// flowLoader returns the caller's view of a guided task. The current step is given by its ID, which may be empty.
+type flowLoader func(req *Request, steps []setupStepDefinition, current string, query url.Values) (*setupFlow, error)
 
 // setupAction is an action of a step. The ID of its request is that of the connection request, if there is one.
 type setupAction func(*Request, *setupFlow) (Result, error)
@@ -24,18 +28,16 @@ func inSetup(action Action) setupAction {
 	return func(req *Request, _ *setupFlow) (Result, error) { return action(req) }
 }
 
-// buildSetupPages returns the page that lists the steps, and a page for each step.
-func buildSetupPages(steps []setupStepDefinition) []Page {
-	all := []Page{{
-		Path: setupPath, Title: "Setup", Parent: "", File: "setup", Requires: api.Do.GetOrganization,
-		Show: func(req *Request) (any, error) { return loadSetupFlow(req, steps, "", req.Query) },
-	}}
+// buildGuidedPages returns the page that lists the steps of a guided task, and a page for each step.
+func buildGuidedPages(list Page, steps []setupStepDefinition, load flowLoader) []Page {
+	list.Show = func(req *Request) (any, error) { return load(req, steps, "", req.Query) }
+	all := []Page{list}
 	for _, step := range steps {
 		page := Page{
-			Path: setupPath + "/" + step.ID, Title: "Setup", Parent: "", File: step.File, Requires: step.Requires,
+			Path: list.Path + "/" + step.ID, Title: list.Title, Parent: list.Parent, File: step.File, Requires: step.Requires,
 			APICall: step.APICall, CallsExternalHost: step.CallsExternalHost, Actions: map[string]Action{},
 			Show: func(req *Request) (any, error) {
-				flow, err := loadSetupFlow(req, steps, step.ID, req.Query)
+				flow, err := load(req, steps, step.ID, req.Query)
 				if err == nil && step.Load != nil {
 					flow.Details, err = step.Load(flow.withRequestID(req), flow)
 				}
@@ -44,7 +46,7 @@ func buildSetupPages(steps []setupStepDefinition) []Page {
 		}
 		for name, action := range step.Actions {
 			page.Actions[name] = func(req *Request) (Result, error) {
-				flow, err := loadSetupFlow(req, steps, step.ID, req.Query)
+				flow, err := load(req, steps, step.ID, req.Query)
 				if err != nil {
 					return Result{}, err
 				}
@@ -81,17 +83,22 @@ type setupFlow struct {
 	Details    any         // the result of the step's Load function
 
 	definitions []setupStepDefinition
+	load        flowLoader
 	root        string     // URL of the organization's console
 	query       url.Values // the parameters that all links between steps carry
 }
 
-// loadSetupFlow returns the caller's view of the guided setup. The current step is given by its ID, which may be empty.
+// loadSetupFlow is the flowLoader of the guided setup.
 func loadSetupFlow(req *Request, steps []setupStepDefinition, current string, query url.Values) (*setupFlow, error) {
-	state, err := loadSetupState(req, query.Get("request"), query.Get("provider"))
+	state, err := loadSetupState(req, query.Get("request"), query.Get("provider"), nil)
 	if err != nil {
 		return nil, err
 	}
-	flow := &setupFlow{setupState: state, definitions: steps, root: req.URL(""), query: url.Values{}}
+	return newSetupFlow(req, state, steps, current, loadSetupFlow), nil
+}
+
+func newSetupFlow(req *Request, state *setupState, steps []setupStepDefinition, current string, load flowLoader) *setupFlow {
+	flow := &setupFlow{setupState: state, definitions: steps, load: load, root: req.URL(""), query: url.Values{}}
 	if step := findFirstMatch(steps, func(d setupStepDefinition) bool { return d.ID == current }); step != nil &&
 		step.Protocol != "" && step.Protocol != state.Provider.Protocol { // opening a protocol's step chooses that protocol
 		state.Provider, state.isProviderChosen = state.Provider.WithProtocol(step.Protocol), true
@@ -99,6 +106,9 @@ func loadSetupFlow(req *Request, steps []setupStepDefinition, current string, qu
 	state.isAtCredentials = current == flow.credentialsStepID()
 	if state.requestID != "" {
 		flow.query.Set("request", state.requestID)
+	}
+	if r := state.Replacement; r != nil && r.Current != nil && !r.IsStored {
+		flow.query.Set("connection", r.Current.ID)
 	}
 	if state.isProviderChosen {
 		flow.query.Set("provider", state.Provider.ID)
@@ -119,12 +129,12 @@ func loadSetupFlow(req *Request, steps []setupStepDefinition, current string, qu
 			flow.Current, flow.Number = step, len(flow.Steps)
 		}
 	}
-	return flow, nil
+	return flow
 }
 
 // reload returns the flow as it is after an action.
 func (f *setupFlow) reload(req *Request) (*setupFlow, error) {
-	return loadSetupFlow(req, f.definitions, f.Current.ID, f.query)
+	return f.load(req, f.definitions, f.Current.ID, f.query)
 }
 
 // withRequestID returns a copy of req that looks like a request for the page of the flow's connection request.
@@ -133,6 +143,7 @@ func (f *setupFlow) withRequestID(req *Request) *Request {
 	// The connect page would take a "connection" parameter for the connection to edit.
 	copied.Query = url.Values{
 		"page_token": req.Query["page_token"], paramAddDomain: req.Query[paramAddDomain], paramProduct: req.Query[paramProduct],
+		paramKind: req.Query[paramKind],
 	}
 	if f.Request != nil {
 		copied.ID = f.Request.ID
@@ -143,6 +154,9 @@ func (f *setupFlow) withRequestID(req *Request) *Request {
 // stepPath returns the path of a step, or of the list of steps if the ID is empty.
 func (f *setupFlow) stepPath(id string) string {
 	to := url.URL{Path: setupPath, RawQuery: f.query.Encode()}
+	if f.Replacement != nil {
+		to.Path = replacePath
+	}
 	if id != "" {
 		to.Path += "/" + id
 	}

@@ -36,6 +36,8 @@ type setupState struct {
 	Access           api.Access
 	BreakGlass       []breakGlassAddress
 
+	Replacement *replacementState // nil unless the steps replace an identity provider
+
 	caller            api.Caller
 	requestID         string // the request that the URL selects, even if it has been activated
 	isProviderChosen  bool   // the URL selects the provider
@@ -45,8 +47,9 @@ type setupState struct {
 	hasGroups         bool // loaded only while the group mappings are the default ones
 }
 
-func loadSetupState(req *Request, requestID, providerID string) (*setupState, error) {
-	s := &setupState{caller: req.Caller, Provider: idp.ByID(providerID)}
+// loadSetupState takes a nil replacement for the setup.
+func loadSetupState(req *Request, requestID, providerID string, replacement *replacementState) (*setupState, error) {
+	s := &setupState{caller: req.Caller, Provider: idp.ByID(providerID), Replacement: replacement}
 	s.isProviderChosen = s.Provider.ID == providerID
 	for _, part := range []struct {
 		requires Operation
@@ -80,6 +83,9 @@ func (s *setupState) loadOrganization(req *Request) (err error) {
 
 // loadConnection selects the connection or request that the setup is about. A request that no longer exists is ignored.
 func (s *setupState) loadConnection(req *Request, requestID string) error {
+	if s.Replacement != nil { // It has selected its connection.
+		return nil
+	}
 	connections, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
 	if err != nil {
 		return err

@@ -77,6 +77,7 @@ type singleSignOnData struct {
 	CanUpdateMetadata    bool // the caller may replace the certificates of a SAML identity provider
 	CanReplaceKey        bool // the caller may replace our key for a SAML connection
 	CanResetLinks        bool // the caller may unlink all accounts of a connection
+	CanReplaceProvider   bool // the caller may start to replace an identity provider
 	RequiresSSO          bool // invited users must sign in through the identity provider
 	Phone                api.PhonePolicy
 	NotInPlan            planGaps
@@ -286,6 +287,7 @@ func showSingleSignOn(req *Request) (any, error) {
 		CanUpdateMetadata:    api.Do.UpdateSAMLMetadata.Allows(req.Caller),
 		CanReplaceKey:        api.Do.RotateSAMLKey.Allows(req.Caller),
 		CanResetLinks:        canResetLinks(req.Caller),
+		CanReplaceProvider:   api.Do.StartReplacement.Allows(req.Caller),
 	}
 	var err error
 	if data.Connections, err = loadConnections(req); err != nil {

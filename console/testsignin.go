@@ -48,7 +48,8 @@ func (t TestSignInResult) Passed() bool {
 func (t TestSignInResult) EvidenceText() string { return evidenceTexts[t.Evidence] }
 
 // SetTarget records what was tested, which is the connection or request with the ID req.ID. The test of a new connection
-// continues in the guided setup. Other tests return to the page of the request, or to the single sign-on page.
+// continues in the guided setup, and that of a new identity provider in its replacement. Other tests return
+// to the page of the request, or to the single sign-on page.
 func (t *TestSignInResult) SetTarget(req *Request) error {
 	t.TargetID, t.StartURL, t.SyncURL = req.ID, req.URL("/sign-in"), req.URL("/directory-sync")
 	t.PeopleURL = req.URL("/people")
@@ -63,14 +64,26 @@ func (t *TestSignInResult) SetTarget(req *Request) error {
 		return err
 	}
 	t.StartURL, t.Settings, t.legacy = req.URL("/requests/"+req.ID), request.Registration, request.Legacy
-	if !request.IsNew && !request.ActivatedAutomatically() {
-		return t.setMissingDomain(req, &request)
-	}
-	if t.Flow, err = loadSetupFlow(req, setupSteps, "test", url.Values{"request": {req.ID}}); err != nil {
+	if t.Flow, err = findFlowOfTest(req, &request); err != nil {
 		return err
 	}
-	t.StartURL = t.Flow.Current.URL
+	if t.Flow != nil {
+		t.StartURL = t.Flow.Current.URL
+	}
 	return t.setMissingDomain(req, &request)
+}
+
+// findFlowOfTest returns the guided task of which a request's test is a step, or nil.
+func findFlowOfTest(req *Request, request *connectionRequestData) (*setupFlow, error) {
+	switch replacement, _, err := findReplacement(req); {
+	case err != nil:
+		return nil, err
+	case replacement.Connection == request.Connection && (!replacement.Switched || request.ActivatedAutomatically()):
+		return loadReplaceFlow(req, replaceSteps, "test", nil)
+	case request.IsNew || request.ActivatedAutomatically():
+		return loadSetupFlow(req, setupSteps, "test", url.Values{"request": {req.ID}})
+	}
+	return nil, nil
 }
 
 // setMissingDomain sets MissingDomain. The request is nil if a connection was tested.

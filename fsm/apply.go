@@ -195,6 +195,12 @@ var handlers = map[command.Kind]applyFunc{
 
 	command.KindAnswerGoogleQuestion: orgHandler(answerGoogleQuestion),
 
+	command.KindStartReplacement: orgHandler(startReplacement),
+	command.KindStartHandover:    orgHandler(startHandover),
+	command.KindEndReplacement:   orgHandler(endReplacement),
+	command.KindRecordClaims:     orgHandler(recordClaims),
+	command.KindRemoveLeftover:   orgHandler(removeLeftover),
+
 	command.KindRepairTime:   typedHandler(repairTime),
 	command.KindNoteTimeJump: typedHandler(recordTimeJump),
 }

@@ -256,6 +256,9 @@ func deleteConnection(tx *txn, o *state.Organization, c *command.DeleteConnectio
 	tx.state.RecordSuccession(o, connection, nil)
 	tx.state.RecordDomainTakeovers(o, servers)
 	tx.noteChangeOnRequest(o, c.ID, connection, nil)
+	if r, ok := o.Replacement(); ok && r.Former.Connection == c.ID {
+		o.EndReplacement()
+	}
 	tx.audit("connection.deleted", string(c.ID), "", auditDiff(tx, connection, nil, connectionAuditValues)...)
 	return tx.resultForChange(connection.Created), nil
 }

@@ -246,6 +246,10 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "record_refusals_4",
 	}},
 	{"replay_25_stream", false, []string{"raise_level_25", "create_organization", "put_webhook_3", "ack_webhook_3", "create_user_7"}},
+	{"replay_25_replacement", false, []string{
+		"raise_level_25", "create_organization", "put_connection_6", "create_user", "create_user_7", "start_replacement",
+		"put_connection_7", "start_handover", "record_claims", "record_claims_2", "remove_leftover", "end_replacement",
+	}},
 	{"replay_25_time", false, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},

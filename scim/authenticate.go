@@ -36,6 +36,8 @@ type Actor struct {
 	types     *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
 	level     uint64         // ledger level in the request's most recent view
 	room      roomDecision   // whether the actor's writes may add much data
+
+	makesClaims bool // whether a handover had begun when the token was accepted; see claim.go
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
@@ -137,6 +139,7 @@ func (e *Engine) lookupActor(
 	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().SCIMRateLimit(), view.Level()
 	actor.OAuthClient = token.Client
 	actor.isAwaited = token.LastUsed == 0 || o.SyncContact().IsRejected()
+	_, actor.makesClaims = o.Handover()
 	return actor, cmp.Or(unavailable, err)
 }
 

@@ -87,6 +87,9 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 		r.note.Operations = params.formatForSyncLog()
 		return Response{}, err
 	}
+	if r.makesClaims && found.total == 1 && len(b.records) == 1 {
+		r.claimLookup(ctx, v.Organization, q, b.records[0])
+	}
 	return r.encodeListResponse(&v, q, found, b)
 }
 

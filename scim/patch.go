@@ -98,7 +98,7 @@ func (r *request) patchGroup(
 		}
 	}
 	r.revokes = change.Members.CanRemove()
-	if err := r.patchMembers(v, current, change.Members, &update); err != nil {
+	if err := r.patchMembers(ctx, v, current, change.Members, &update); err != nil {
 		return Response{}, err
 	}
 	result, changed, err := r.updateGroup(ctx, v, update)
@@ -118,7 +118,7 @@ func (r *request) patchGroup(
 }
 
 // patchMembers adds a membership change to the update command. It adds nothing if the change would have no effect.
-func (r *request) patchMembers(v *view, current record, m patch.MembersChange, update *command.UpdateGroup) error {
+func (r *request) patchMembers(ctx context.Context, v *view, current record, m patch.MembersChange, update *command.UpdateGroup) error {
 	if m.Mode == patch.None {
 		return nil
 	}
@@ -134,6 +134,7 @@ func (r *request) patchMembers(v *view, current record, m patch.MembersChange, u
 	if err != nil {
 		return err
 	}
+	r.claim(ctx, v.Organization, current.number, members)
 	if m.Mode == patch.Replace {
 		update.ExpectVersion = current.version
 		v.diffMembers(current, members, update)

@@ -83,6 +83,9 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 		return Response{}, cmp.Or(err, notFoundError(r.kind, r.id))
 	}
 	r.name = current.uniqueName()
+	if r.note.Method != directory.SyncDelete {
+		r.claimResource(ctx, v.Organization, current)
+	}
 	if err := c.checkIfMatch(current.version); err != nil {
 		return Response{}, err
 	}

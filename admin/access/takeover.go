@@ -120,7 +120,17 @@ func replaceDeletedGroups(
 		return successor.Origin()
 	}
 	next := *current
-	for _, rules := range []*directory.AccessRules{&next.Auto, &next.Manual} {
+	replaceMappedGroups(&next, replace)
+	if i := slices.Index(used, false); i >= 0 && missing == nil {
+		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to the deleted group %q",
+			directory.Truncate(requested[i], 128))
+	}
+	return &next, missing
+}
+
+// replaceMappedGroups replaces each group in the mappings of both modes. It copies the lists, which the settings may share.
+func replaceMappedGroups(settings *directory.AccessSettings, replace func(origin directory.ResourceID) directory.ResourceID) {
+	for _, rules := range []*directory.AccessRules{&settings.Auto, &settings.Manual} {
 		rules.Roles, rules.Teams = slices.Clone(rules.Roles), slices.Clone(rules.Teams)
 		for i := range rules.Roles {
 			rules.Roles[i].Group = replace(rules.Roles[i].Group)
@@ -130,9 +140,4 @@ func replaceDeletedGroups(
 		}
 		rules.Roles, rules.Teams = removeDuplicates(rules.Roles), removeDuplicates(rules.Teams)
 	}
-	if i := slices.Index(used, false); i >= 0 && missing == nil {
-		missing = directory.Errorf(directory.KindInvalid, "groups", "no mapping refers to the deleted group %q",
-			directory.Truncate(requested[i], 128))
-	}
-	return &next, missing
 }

@@ -37,6 +37,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindBeginGoogleRun, command.KindReportGoogleRun,
 	command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
 	command.KindNoteNewIDs, command.KindNoteTimeJump,
+	command.KindStartReplacement, command.KindStartHandover, command.KindEndReplacement, command.KindRecordClaims,
 }
 
 func TestCommand_RevokesAccess(t *testing.T) {

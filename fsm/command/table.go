@@ -211,6 +211,12 @@ var table = [...]kindInfo{
 
 	KindAnswerGoogleQuestion: {"answer_google_question", wire.Level25, alwaysRevokes, newPayload[AnswerGoogleQuestion]},
 
+	KindStartReplacement: {"start_replacement", wire.Level25, neverRevokes, newPayload[StartReplacement]},
+	KindStartHandover:    {"start_handover", wire.Level25, neverRevokes, newPayload[StartHandover]},
+	KindEndReplacement:   {"end_replacement", wire.Level25, neverRevokes, newPayload[EndReplacement]},
+	KindRecordClaims:     {"record_claims", wire.Level25, neverRevokes, newPayload[RecordClaims]},
+	KindRemoveLeftover:   {"remove_leftover", wire.Level25, alwaysRevokes, newPayload[RemoveLeftover]},
+
 	KindRepairTime:   {"repair_time", wire.Level25, alwaysRevokes, newPayload[RepairTime]},
 	KindNoteTimeJump: {"note_time_jump", wire.Level25, neverRevokes, newPayload[NoteTimeJump]},
 

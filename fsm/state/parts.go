@@ -273,6 +273,7 @@ var (
 		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
 		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
 		lastSignIns, signInCoverage,
+		replacements, claimBlocks,
 	}
 
 	lastParts = []snapshotPart{

@@ -73,6 +73,9 @@ var timeRules = map[byte]timeRule{
 	frameActivityStart: editRecords(activityStart, func(r *timeRepairer, at *directory.Time) bool { return r.clamp(at) }),
 	frameHold:          editRecords(holds, func(r *timeRepairer, h *directory.Hold) bool { return r.clamp(&h.First, &h.Last) }),
 	frameIdentityFacts: editRecords(identityFacts, func(r *timeRepairer, f *directory.IdentityFacts) bool { return r.clamp(&f.Reminded) }),
+	frameReplacement: editRecords(replacements, func(r *timeRepairer, task *directory.Replacement) bool {
+		return r.clamp(&task.Started, &task.HandoverStarted)
+	}),
 	frameGoogleSync: editRecords(GoogleSyncs, func(r *timeRepairer, s *directory.GoogleSync) bool {
 		changed := clampEach(r, &s.Removals, func(removal *directory.GoogleRemoval) *directory.Time { return &removal.At })
 		return r.clamp(&s.Created, &s.LastRun, &s.FailingSince) || changed
@@ -100,7 +103,7 @@ var timeRules = map[byte]timeRule{
 	frameSettings: nil, frameQuiet: nil, frameFounded: nil, frameChecksum: nil, frameTimeCorrections: nil, frameKnownNode: nil,
 	frameApplication: nil, frameRole: nil, frameAPI: nil, frameGroup: nil, frameSchema: nil, frameLink: nil, frameTeam: nil, frameAccess: nil,
 	frameImported: nil, frameSCIMPath: nil, framePhone: nil, frameReference: nil, frameBrand: nil, frameMachineClient: nil,
-	frameTestCopy: nil, frameGoogleBinding: nil,
+	frameTestCopy: nil, frameGoogleBinding: nil, frameClaimBlock: nil,
 }
 
 // endFutureSessions ends the sessions that began or were used in the future, because their real age and idle time are unknown.

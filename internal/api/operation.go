@@ -69,6 +69,7 @@ type Operations struct {
 	ConnectionOperations     `chapter:"Connections"`
 	SAMLOperations           `chapter:"Connections"`
 	RequestOperations        `chapter:"Connection requests"`
+	ReplacementOperations    `chapter:"Connection requests"`
 	DirectorySyncOperations  `chapter:"Directory sync"`
 	GoogleSyncOperations     `chapter:"Directory sync"`
 	DomainOperations         `chapter:"Domains"`

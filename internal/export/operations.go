@@ -32,6 +32,8 @@ var skipped = map[string]string{
 	api.Do.SaveUsers.ID:              "returns the same users as CSV",
 	api.Do.SaveAccessReport.ID:       "summarizes users.json, keys.json and the logs for auditors",
 	api.Do.SaveSignedAccessReport.ID: "summarizes users.json, keys.json and the logs for auditors",
+	api.Do.GetReplacement.ID:         "describes the progress of a task; its steps are in audit.json",
+	api.Do.ListLeftovers.ID:          "the users and groups are in users.json and groups.json",
 
 	api.Do.GetCounts.ID:   "the data can be derived from users.json, groups.json and teams.json",
 	api.Do.GetActivity.ID: "returns only statistics about the logs",

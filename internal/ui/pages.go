@@ -31,7 +31,7 @@ var layouts = map[string][]string{
 	".": {"base.html", "passkey.html", "languages.html", "brand.html"},
 	"console": {
 		"console/layout.html", "console/parts.html", "console/overview-parts.html", "console/setup-parts.html",
-		"console/list-parts.html", "console/saml-parts.html", "languages.html", "brand.html",
+		"console/list-parts.html", "console/saml-parts.html", "console/replace-parts.html", "languages.html", "brand.html",
 		"console/search-parts.html", "console/sort-parts.html", "console/google-parts.html",
 		"console/credential-parts.html",
 		"console/webhook-parts.html",

@@ -65,6 +65,7 @@ func main() {
 var pageStates = []string{
 	"/console/acme/setup/provider?product=entra",
 	"/console/acme/setup/urls?provider=entra",
+	"/console/acme/replace/credentials?provider=entra",
 	"/console/acme/search?search=an",
 	"/console/acme/people#search",
 	"/console/acme/people#form",

@@ -1,0 +1,249 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/internal/idp"
+)
+
+// The replacement of an identity provider is a guided task like the setup, and shares many of its steps. The ledger stores the
+// task once the new credentials are saved. Until then, the query parameters "connection" and "provider" hold the choices.
+const replacePath = "/replace"
+
+// The steps that only the replacement has.
+const (
+	stepRevoke    = "revoke"
+	stepLeftovers = "leftovers"
+)
+
+var replacePages = buildGuidedPages(Page{
+	Path: replacePath, Title: "Replace the identity provider", Parent: "/sign-in", File: "replace",
+	Requires: api.Do.StartReplacement, APICall: api.Do.GetReplacement,
+	Tasks:   []string{"Replace the identity provider: move, migrate, migration, switch, change, Okta, Entra ID, leftovers"},
+	Actions: map[string]Action{"cancel": cancelReplacement, "finish": finishReplacement},
+}, replaceSteps, loadReplaceFlow)
+
+// replaceSteps lists the steps of the replacement, in order.
+var replaceSteps = []setupStepDefinition{
+	borrowStep("provider", func(d *setupStepDefinition) { d.Title = "Choose the new identity provider" }),
+	borrowStep("urls", useReplacementForm),
+	borrowStep("credentials", useReplacementForm),
+	borrowStep("saml-urls", useReplacementForm),
+	borrowStep("saml-metadata", useReplacementForm),
+	borrowStep("domain", func(d *setupStepDefinition) {
+		d.Applies = func(s *setupState) bool { return len(s.UnverifiedDomains()) > 0 }
+	}),
+	borrowStep("test", func(d *setupStepDefinition) {
+		d.Text = "Sign in with your own account at the new identity provider. The test shows whether everyone keeps their user."
+	}),
+	borrowStep("enable", func(d *setupStepDefinition) {
+		d.Title, d.Text = "Review and switch", "Your users sign in through the old identity provider until you enable the change."
+		d.Actions = map[string]setupAction{"submit": afterTest(submitConnectionRequest), "activate": afterTest(activateConnectionRequest)}
+	}),
+	{
+		ID: stepRevoke, Title: "Stop the old directory sync", File: "replace-revoke",
+		Text:     "Two identity providers would overwrite each other’s changes. Your users and groups stay as they are.",
+		Requires: api.Do.StartHandover, APICall: api.Do.ListScimTokens,
+		Applies: (*setupState).handsOverDirectory, Done: (*setupState).HasHandoverStarted, Load: loadOldCredentials,
+		Actions: map[string]setupAction{"revoke": stopOldSync},
+	},
+	borrowStep("token", func(d *setupStepDefinition) {
+		d.Title, d.Text = "Create the new SCIM token", "With this token, the new identity provider takes over your users and groups."
+		d.Requires, d.Applies, d.Done = api.Do.StartHandover, (*setupState).handsOverToSCIM, (*setupState).hasNewCredential
+		d.Actions = map[string]setupAction{
+			"request": inSetup(requestDirectorySync), "activate": inSetup(activateDirectorySync), "create-token": createReplacementToken,
+		}
+	}),
+	{
+		ID: stepGoogle, Title: "Connect Google Workspace", File: "replace-google",
+		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
+		Requires: api.Do.StartHandover, APICall: api.Do.GetGoogleSync,
+		Applies: (*setupState).handsOverToGoogle,
+		Done:    func(s *setupState) bool { return s.HasHandoverStarted() && s.hasGoogleStarted() },
+	},
+	{
+		ID: stepLeftovers, Title: "Review the leftovers", File: "replace-leftovers",
+		Text:     "The new identity provider has not looked up or changed these, so it would never remove them. Nothing is removed unless you select it.",
+		Requires: api.Do.ListLeftovers,
+		Applies:  (*setupState).handsOverToSCIM, Load: loadLeftovers, Actions: leftoverActions,
+		Done: func(*setupState) bool { return false }, // Only the owner knows when, and then finishes the task.
+	},
+}
+
+// borrowStep returns a changed copy of a step of the setup. A setup link may take the original, but not the copy.
+func borrowStep(id string, change func(*setupStepDefinition)) setupStepDefinition {
+	step := *findFirstMatch(setupSteps, func(d setupStepDefinition) bool { return d.ID == id })
+	step.Requires, step.APICall = api.Do.StartReplacement, cmp.Or(step.APICall, step.Requires)
+	change(&step)
+	return step
+}
+
+// replacementState is what the replacement knows in addition to the setup. In the setupState, Request is the pending switch, and
+// Connection is nil until that has been enabled.
+type replacementState struct {
+	api.Replacement // zero until the task is stored
+	IsStored        bool
+	Current         *api.Connection        // nil if the organization has no connection
+	Pending         *api.ConnectionRequest // the connection's pending request, even if it is about something else
+
+	hasOtherConnections bool
+	sync                directorySyncData
+}
+
+func loadReplaceFlow(req *Request, steps []setupStepDefinition, current string, query url.Values) (*setupFlow, error) {
+	r, err := loadReplacementState(req, query.Get("connection"))
+	if err != nil {
+		return nil, err
+	}
+	s, err := loadSetupState(req, "", query.Get("provider"), r)
+	if err != nil {
+		return nil, err
+	}
+	if r.IsStored && (r.Switched || !s.isProviderChosen) {
+		s.Provider, s.isProviderChosen = idp.ByID(r.Provider), true
+	}
+	switch {
+	case r.Switched:
+		s.Connection = r.Current
+	case r.IsStored && r.Pending != nil && !isSameClient(&r.Pending.Registration, &r.Current.Registration):
+		s.Request = r.Pending
+	}
+	s.scimCredentials = len(slices.DeleteFunc(r.listCredentials(), func(c oldCredential) bool {
+		return r.HandoverStarted == nil || c.Created.Before(*r.HandoverStarted)
+	}))
+	flow := newSetupFlow(req, s, steps, current, loadReplaceFlow)
+	if s.ListsDomains() {
+		err = s.loadDomains(req)
+	}
+	return flow, err
+}
+
+// loadReplacementState selects the connection of the stored task, or else the given one, or else the first.
+func loadReplacementState(req *Request, connection string) (r *replacementState, err error) {
+	r = new(replacementState)
+	if r.Replacement, r.IsStored, err = findReplacement(req); err != nil {
+		return nil, err
+	}
+	all, err := runOp(req, api.Do.ListConnections, api.ConnectionQuery{})
+	if err != nil {
+		return nil, err
+	}
+	id := cmp.Or(r.Connection, connection)
+	r.Current = findFirstMatch(all.Connections, func(c api.Connection) bool { return id == "" || c.ID == id })
+	if r.Current == nil {
+		return new(replacementState), nil
+	}
+	r.hasOtherConnections = len(all.Connections) > 1
+	requests, err := loadPendingRequests(req)
+	r.Pending = findFirstMatch(requests, func(request api.ConnectionRequest) bool { return request.Connection == r.Current.ID })
+	if err == nil && api.Do.ListScimTokens.Allows(req.Caller) {
+		r.sync, err = loadDirectorySync(req)
+	}
+	return r, err
+}
+
+// findReplacement returns the stored task, unless there is none or the caller may not work on it.
+func findReplacement(req *Request) (_ api.Replacement, found bool, _ error) {
+	if !api.Do.StartReplacement.Allows(req.Caller) {
+		return api.Replacement{}, false, nil
+	}
+	r, err := runOp(req, api.Do.GetReplacement, api.None{})
+	if directory.KindOf(err) == directory.KindNotFound {
+		return r, false, nil
+	}
+	return r, err == nil, err
+}
+
+// isSameClient reports whether two settings are about the same client of the same identity provider.
+func isSameClient(a, b *api.Registration) bool {
+	if a.SAML != nil && b.SAML != nil {
+		return a.SAML.EntityID == b.SAML.EntityID
+	}
+	return protocolOf(a) == protocolOf(b) && a.Issuer == b.Issuer && a.ClientID == b.ClientID
+}
+
+// HasHandoverStarted reports whether the old directory sync has been stopped.
+func (s *setupState) HasHandoverStarted() bool { return s.Replacement.HandoverStarted != nil }
+
+// handsOverDirectory reports whether there is a directory sync to replace. Its credential may have been revoked already.
+func (s *setupState) handsOverDirectory() bool {
+	hasSource := s.Google != nil || len(s.Replacement.listCredentials()) > 0
+	hasSyncedUsers := s.Organization.SCIM == "active" && s.FirstUser != nil
+	return s.HasHandoverStarted() || hasSource || hasSyncedUsers
+}
+
+// handsOverToGoogle reports whether the new directory is read from Google. After the handover has started, the facts decide.
+func (s *setupState) handsOverToGoogle() bool {
+	if s.HasHandoverStarted() && (s.Google != nil || len(s.Replacement.listCredentials()) > 0) {
+		return s.Google != nil
+	}
+	return s.handsOverDirectory() && !s.Provider.UsesSAML() && s.Provider.SignIn.Issuer == directory.GoogleIssuer
+}
+
+func (s *setupState) handsOverToSCIM() bool { return s.handsOverDirectory() && !s.handsOverToGoogle() }
+
+// hasNewCredential also accepts a credential that the owner has kept, if it has been used since.
+func (s *setupState) hasNewCredential() bool {
+	isUsed := s.HasHandoverStarted() && s.LastSCIMRequest != nil && s.LastSCIMRequest.After(*s.Replacement.HandoverStarted)
+	return s.HasToken() || (isUsed && !s.Replacement.hasOtherConnections)
+}
+
+// HasDirectorySteps reports whether the replacement includes directory sync.
+func (s *setupState) HasDirectorySteps() bool { return s.handsOverDirectory() }
+
+// afterTest wraps an action on the request. Another identity provider that has passed no test could lock out everyone.
+func afterTest(action Action) setupAction {
+	return func(req *Request, f *setupFlow) (Result, error) {
+		if f.Request == nil || f.Request.Tested == nil {
+			return Result{}, directory.Errorf(directory.KindConflict, "", "a test sign-in must pass before you switch the identity provider")
+		}
+		return action(req)
+	}
+}
+
+func createReplacementToken(req *Request, f *setupFlow) (Result, error) {
+	if !f.HasHandoverStarted() {
+		return Result{}, directory.Errorf(directory.KindConflict, "", "stop the old directory sync first")
+	}
+	return createSetupToken(req, f)
+}
+
+var cancelReplacement = withConfirmation(confirmPrompt{
+	Title: "Cancel the replacement?", Button: "Cancel the replacement",
+	Text: "The request for the new identity provider is deleted. Your users keep signing in through the old one.",
+}, func(req *Request) (Result, error) {
+	flow, err := loadReplaceFlow(req, nil, "", nil)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case flow.Replacement.Switched:
+		return Result{}, directory.Errorf(directory.KindConflict, "", "sign-in has already been switched to the new identity provider")
+	case flow.Request != nil:
+		if _, err := runOp(req, api.Do.DeleteConnectionRequest, api.None{}, flow.Request.ID); err != nil {
+			return Result{}, err
+		}
+	}
+	return newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement was canceled.", Redirect: "/sign-in"})(req)
+})
+
+var finishReplacement = withConfirmation(confirmPrompt{
+	Title: "Finish the replacement?", Button: "Finish the replacement",
+	Text: "The new identity provider stays connected, and nothing is removed. Any leftovers keep their access, and can no longer be listed.",
+}, newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement is finished.", Redirect: "/sign-in"}))
+
+// checkReplacement reminds owners of a task in progress. After the switch it is a warning, because leavers may keep their access.
+func (l *attentionList) checkReplacement() error {
+	r, found, err := findReplacement(l.req)
+	switch {
+	case r.Switched:
+		l.add(warning, "Sign-in has been switched to the new identity provider. Finish the replacement.").
+			link("Continue the replacement", l.req.URL(replacePath))
+	case found:
+		l.add(reminder, "You have started to replace your identity provider.").link("Continue the replacement", l.req.URL(replacePath))
+	}
+	return err
+}
