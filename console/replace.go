@@ -230,10 +230,20 @@ var cancelReplacement = withConfirmation(confirmPrompt{
 	return newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement was canceled.", Redirect: "/sign-in"})(req)
 })
 
-var finishReplacement = withConfirmation(confirmPrompt{
-	Title: "Finish the replacement?", Button: "Finish the replacement",
-	Text: "The new identity provider stays connected, and nothing is removed. Any leftovers keep their access, and can no longer be listed.",
-}, newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement is finished.", Redirect: "/sign-in"}))
+func finishReplacement(req *Request) (Result, error) {
+	prompt := confirmPrompt{
+		Title: "Finish the replacement?", Button: "Finish the replacement",
+		Text: "The new identity provider stays connected, and nothing is removed. Any leftovers keep their access, and can no longer be listed.",
+	}
+	flow, err := loadReplaceFlow(req, nil, "", nil)
+	if err != nil {
+		return Result{}, err
+	}
+	if flow.handsOverDirectory() && !flow.HasHandoverStarted() {
+		prompt.Effects = []string{req.Language.Text("Directory sync has not been handed over to the new identity provider.")}
+	}
+	return withConfirmation(prompt, newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement is finished.", Redirect: "/sign-in"}))(req)
+}
 
 // checkReplacement reminds owners of a task in progress. After the switch it is a warning, because leavers may keep their access.
 func (l *attentionList) checkReplacement() error {

@@ -212,6 +212,7 @@ func TestReplacement_fromOktaToEntraKeepsEverybodysAccess(t *testing.T) {
 		t.Errorf("the connection has the name %q and the scopes %v", connection.Name, connection.Scopes)
 	}
 	m.open("", "Finish the replacement.")
+	regiontest.WantMainText(t, m.post("/replace", "do", "finish"), "has not been handed over")
 	m.find("/Users", `userName eq "dan@acme.example"`) // This is still Okta.
 	m.replaceToken()
 	m.scim("GET", "/Users", "")
