@@ -57,6 +57,13 @@ func TestErasure_removesPersonFromSignInDetails(t *testing.T) {
 		"in another user's entry": {
 			user: other, details: details{Account: account{Subject: "new", UserNames: []string{markerAddress}}},
 		},
+		"account that was held as another user's": {
+			user: other,
+			details: details{
+				Account: account{Issuer: markerIssuer, Subject: "marker-sub", Name: "A. Marker"}, Candidates: []directory.ResourceID{other},
+			},
+			want: &details{Candidates: []directory.ResourceID{other}},
+		},
 		"candidate": {
 			user: other, details: details{Account: account{Subject: "marker-new"}, Candidates: []directory.ResourceID{other, "ann"}},
 			want: &details{Candidates: []directory.ResourceID{other}},

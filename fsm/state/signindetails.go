@@ -85,12 +85,13 @@ func (p erasedPeople) redact(row *directory.SignIn, hasUser bool) packed.Action 
 	}
 	a := &d.Account
 	isIdentified := slices.ContainsFunc(d.Identifiers(), p.isIdentifier)
-	if !hasUser && (isIdentified || p.hasAccount(a.Issuer, a.Subject) || p.hasAccount(a.Issuer, a.ExternalID)) {
+	isTheirAccount := p.hasAccount(a.Issuer, a.Subject) || p.hasAccount(a.Issuer, a.ExternalID)
+	if !hasUser && (isIdentified || isTheirAccount) {
 		return packed.Remove
 	}
 	next := *d
 	switch {
-	case slices.ContainsFunc(d.Candidates, p.isUser): // Any of the account's values may be theirs.
+	case isTheirAccount, slices.ContainsFunc(d.Candidates, p.isUser): // Any of the account's values may be theirs.
 		next, row.Email = directory.SignInDetails{Candidates: slices.DeleteFunc(slices.Clone(d.Candidates), p.isUser)}, ""
 	case isIdentified:
 		next = directory.SignInDetails{Candidates: d.Candidates}
