@@ -76,7 +76,7 @@ var sizeUnits = []string{"B", "kB", "MB", "GB", "TB"}
 
 // isSecretField reports whether a form field holds a value that must not appear in a page.
 func isSecretField(field string) bool {
-	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password")
+	return strings.HasSuffix(field, "secret") || strings.Contains(field, "password") || field == "header_value"
 }
 
 // templateFuncs are the template functions that do not depend on the language.

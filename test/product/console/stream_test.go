@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -45,6 +46,18 @@ func TestWebhookForm_hasGroupForEveryEventType(t *testing.T) {
 		if !strings.Contains(page, `value="`+eventType+`"`) || !strings.Contains(page, `value="`+group+`."`) {
 			t.Errorf("%s or its group has no checkbox", eventType)
 		}
+	}
+}
+
+func TestStreamForm_asksForHeaderValueAgainAfterSessionEnds(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	got := f.Env.Do(regiontest.AdminRequest{
+		Method: "POST", Path: "/console/acme/log-streams", Body: "do=create&name=SIEM&header_name=X-Key&header_value=siem-token",
+		ContentType: "application/x-www-form-urlencoded", Token: "-", Site: "same-origin",
+	})
+	if got.Status != http.StatusUnauthorized || strings.Contains(got.Body, "siem-token") ||
+		!strings.Contains(got.Body, `<label class="label" for="header_value">Header value</label>`) {
+		t.Errorf("got %d:\n%s", got.Status, got.Body)
 	}
 }
 
