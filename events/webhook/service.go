@@ -168,6 +168,9 @@ func (s *Service) applyFields(call api.Call, w *directory.Webhook, in *api.Webho
 	if err := disclosure.ValidateAttributeListChange(call, w.Attributes, oldAttributes); err != nil {
 		return err
 	}
+	if w.IsStream() && !call.HasScope("logs:read") { // Whatever its types, a stream names actors as the audit log does.
+		return directory.Errorf(directory.KindForbidden, "format", "a log stream requires the logs:read permission")
+	}
 	if w.SubscribesToLogs() && !call.HasScope("logs:read") {
 		return directory.Errorf(directory.KindForbidden, "types",
 			"subscribing to log events requires the logs:read permission")

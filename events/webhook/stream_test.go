@@ -353,12 +353,27 @@ func TestStream_keepsHeaderOnlyForItsURL(t *testing.T) {
 	}
 }
 
+func TestStream_requiresPermissionForLogsWhateverItsTypes(t *testing.T) {
+	w := newWorld(t)
+	s := w.newSIEM()
+	call := w.createStream(t, s, "splunk", "role.")
+	in := api.WebhookInput{WebhookFields: api.WebhookFields{Name: "Mine", URL: s.URL, Format: "splunk", Types: []string{"role."}}}
+	for permission, isAllowed := range map[string]bool{"people:read": false, "logs:read": true} {
+		call.Permissions = []string{"events:write", permission}
+		_, createErr := w.Create(t.Context(), call, in)
+		_, updateErr := w.patch(t, call, map[string]any{"url": w.newSIEM().URL})
+		for _, err := range []error{createErr, updateErr} {
+			if (isAllowed && err != nil) || (!isAllowed && directory.KindOf(err) != directory.KindForbidden) {
+				t.Errorf("with %s: %v", permission, err)
+			}
+		}
+	}
+}
+
 func TestStream_rejectsInvalidChanges(t *testing.T) {
 	w := newWorld(t)
 	stream := w.createStream(t, w.newSIEM(), "splunk")
 	ordinary := api.Call{Organization: acme, ID: w.createWebhook(t, w.newReceiver()).ID}
-	withoutLogs := stream
-	withoutLogs.Permissions = []string{"events:write"}
 	for _, test := range []struct {
 		call  api.Call
 		patch map[string]any
@@ -375,7 +390,6 @@ func TestStream_rejectsInvalidChanges(t *testing.T) {
 		{stream, map[string]any{"header_name": "webhook-signature", "header_value": "hush"}, "header_name"},
 		{stream, map[string]any{"header_value": "hush\r\nX-Other: 1"}, "header_value"},
 		{stream, map[string]any{"header_value": "hush\n"}, "header_value"},
-		{withoutLogs, map[string]any{"name": "Mine"}, "types"},
 	} {
 		_, err := w.patch(t, test.call, test.patch)
 		if refusal, ok := err.(*directory.Error); !ok || refusal.Field != test.field || strings.Contains(err.Error(), "hush") {
