@@ -163,7 +163,7 @@ func newWebhookCommand() *cobra.Command {
 	t, do := new(target), api.Do.Region
 	res := resource[api.CreatedWebhook]{
 		target:    t,
-		columns:   "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, FORMAT format, ID id",
+		columns:   "NAME name, URL url, TYPES types, PAUSED paused, FAILING SINCE failing_since, GONE SINCE gone_since, ID id, FORMAT format",
 		emptyText: "No webhooks.", firstRows: "secret, id, name, url",
 		extraRows: func(w *api.CreatedWebhook) (rows [][]string) {
 			for _, delivery := range w.Deliveries {
