@@ -47,14 +47,18 @@ func (r *request) claim(ctx context.Context, o *state.Organization, group direct
 }
 
 // claimLookup claims the only result of a query if an equality selected it. It also claims the memberships that the filter
-// names, as in Entra ID's `id eq "group" and members eq "user"`.
+// names, as in Entra ID's `id eq "group" and members eq "user"`, or with `members[value eq "user"]`.
 func (r *request) claimLookup(ctx context.Context, o *state.Organization, q *compiledQuery, found record) {
 	for _, p := range q.plans {
 		if p.kind != found.kind || !p.looksUpByIdentity() {
 			continue
 		}
 		r.claimResource(ctx, o, found)
-		for _, id := range p.members {
+		members := slices.Clip(p.members)
+		if _, id, ok := filter.FindEquality(p.rest, "members.value"); ok {
+			members = append(members, directory.ResourceID(id))
+		}
+		for _, id := range members {
 			if member, ok := findUserOrGroup(o, id); ok {
 				r.claim(ctx, o, found.number, []record{member})
 			}
