@@ -14,22 +14,35 @@ import (
 // This file records what an identity provider claims while it takes over from another; see state.Handover. A request waits for
 // its claims, and makes them before its write, so that no owner removes what the identity provider has been told is there.
 
-// claimTimeout limits that wait. A lost claim only leaves the resource on the list that an owner reviews.
-const claimTimeout = 500 * time.Millisecond
+// readClaimTimeout limits that wait for a read, which succeeds without its claim. A write fails without it, because the identity
+// provider repeats only what has failed.
+const readClaimTimeout = 500 * time.Millisecond
 
-// claimResource claims a user or a group.
-func (r *request) claimResource(ctx context.Context, o *state.Organization, resource record) {
-	r.claim(ctx, o, 0, []record{resource})
-}
-
-// claim claims the given members of a group, or the resources themselves if the group is 0. It proposes only new claims.
-func (r *request) claim(ctx context.Context, o *state.Organization, group directory.Number, resources []record) {
+// claimRead claims a user or a group that a request reads, and the memberships of the given members in that group.
+func (r *request) claimRead(ctx context.Context, o *state.Organization, resource record, members []record) {
 	if !r.makesClaims {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, readClaimTimeout)
+	defer cancel()
+	if r.claimResource(ctx, o, resource) == nil {
+		_ = r.claim(ctx, o, resource.number, members)
+	}
+}
+
+// claimResource claims a user or a group.
+func (r *request) claimResource(ctx context.Context, o *state.Organization, resource record) error {
+	return r.claim(ctx, o, 0, []record{resource})
+}
+
+// claim claims the given members of a group, or the resources themselves if the group is 0. It proposes only new claims.
+func (r *request) claim(ctx context.Context, o *state.Organization, group directory.Number, resources []record) error {
+	if !r.makesClaims {
+		return nil
+	}
 	handover, ok := o.Handover()
 	if !ok || !handover.HasRoomFor(group) {
-		return
+		return nil
 	}
 	var numbers []directory.Number
 	for i := range resources {
@@ -37,13 +50,12 @@ func (r *request) claim(ctx context.Context, o *state.Organization, group direct
 			numbers = append(numbers, n)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, claimTimeout)
-	defer cancel()
 	for part := range slices.Chunk(numbers, command.MaxClaims) {
-		if r.proposeWithoutLogEntry(ctx, &command.RecordClaims{Group: group, Numbers: part}) != nil {
-			return
+		if err := r.proposeWithoutLogEntry(ctx, &command.RecordClaims{Group: group, Numbers: part}); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // claimLookup claims the only result of a query if an equality selected it. It also claims the memberships that the filter
@@ -53,16 +65,17 @@ func (r *request) claimLookup(ctx context.Context, o *state.Organization, q *com
 		if p.kind != found.kind || !p.looksUpByIdentity() {
 			continue
 		}
-		r.claimResource(ctx, o, found)
-		members := slices.Clip(p.members)
+		ids := slices.Clip(p.members)
 		if _, id, ok := filter.FindEquality(p.rest, "members.value"); ok {
-			members = append(members, directory.ResourceID(id))
+			ids = append(ids, directory.ResourceID(id))
 		}
-		for _, id := range members {
+		var members []record
+		for _, id := range ids {
 			if member, ok := findUserOrGroup(o, id); ok {
-				r.claim(ctx, o, found.number, []record{member})
+				members = append(members, member)
 			}
 		}
+		r.claimRead(ctx, o, found, members)
 	}
 }
 

@@ -2,6 +2,7 @@ package scim_test
 
 import (
 	"context"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -169,5 +170,32 @@ func TestHandover_proposesOnlyNewClaimsAndNeverFailsARead(t *testing.T) {
 	read("$ann", 0, "for a stored claim")
 	if got := env.claimed(); got != "ann" {
 		t.Errorf("the claims are %q", got)
+	}
+}
+
+// unavailableProposer rejects every proposal, like a cluster without a leader.
+type unavailableProposer struct{}
+
+func (unavailableProposer) Propose(context.Context, command.Command) (command.Result, error) {
+	return command.Result{}, directory.Unavailable(0, nil, "no leader")
+}
+
+func TestHandover_failsAWriteThatChangesNothingUnlessItsClaimIsStored(t *testing.T) {
+	env := newHandoverEnv(t)
+	env.start()
+	env.authenticate(t)
+	env.send(t, "GET Groups/$it")
+	env.Proposer = unavailableProposer{}
+	for _, write := range []struct {
+		kind          scim.Kind
+		id, operation string
+	}{
+		{scim.Users, "$ann", `{"op":"replace","path":"active","value":true}`},
+		{scim.Groups, "$it", `{"op":"add","path":"members","value":[{"value":"$ann"}]}`},
+	} {
+		_, err := env.tryPatch(write.kind, env.ids.Replace(write.id), env.ids.Replace(write.operation), scim.Conditions{})
+		if err == nil || scim.ToError(err).Status != http.StatusServiceUnavailable {
+			t.Errorf("%s: got %v", write.operation, err)
+		}
 	}
 }

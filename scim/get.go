@@ -21,7 +21,7 @@ func (e *Engine) Get(ctx context.Context, a Actor, kind Kind, id string, q Query
 	if !ok {
 		return Response{}, notFoundError(kind, id)
 	}
-	r.claimResource(ctx, v.Organization, found)
+	r.claimRead(ctx, v.Organization, found, nil)
 	if c.IfNoneMatch != "" && matchesETag(c.IfNoneMatch, found.version) {
 		return Response{Status: statusNotModified, ETag: etag(found.version), Location: v.location(&found)}, nil
 	}

@@ -167,7 +167,9 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 			return Response{}, err
 		}
 	}
-	r.claim(ctx, v.Organization, current.number, members)
+	if err := r.claim(ctx, v.Organization, current.number, members); err != nil {
+		return Response{}, err
+	}
 	v.diffMembers(current, members, &update)
 	r.revokes = true
 	result, changed, err := r.updateGroup(ctx, v, update)

@@ -134,7 +134,9 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 	if err != nil {
 		return err
 	}
-	r.claim(ctx, v.Organization, current.number, members)
+	if err := r.claim(ctx, v.Organization, current.number, members); err != nil {
+		return err
+	}
 	if m.Mode == patch.Replace {
 		update.ExpectVersion = current.version
 		v.diffMembers(current, members, update)

@@ -171,7 +171,9 @@ func (r *request) resolveCreateConflict(
 	if existing == nil {
 		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
 	}
-	r.claimResource(ctx, v.Organization, userRecord(existing))
+	if err := r.claimResource(ctx, v.Organization, userRecord(existing)); err != nil {
+		return Response{}, err
+	}
 	r.note.Changes = r.withStatusTransition(nil, existing.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{
 		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: existing.Source != directory.SourceSCIM,

@@ -84,7 +84,9 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 	}
 	r.name = current.uniqueName()
 	if r.note.Method != directory.SyncDelete {
-		r.claimResource(ctx, v.Organization, current)
+		if err := r.claimResource(ctx, v.Organization, current); err != nil {
+			return Response{}, err
+		}
 	}
 	if err := c.checkIfMatch(current.version); err != nil {
 		return Response{}, err
