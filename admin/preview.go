@@ -40,19 +40,17 @@ func (p *Preview) now() directory.Time { return directory.Time(p.Service.deps.No
 
 // CountUsersLosingAccess returns the number of an organization's users who lose a team or a role.
 func (p *Preview) CountUsersLosingAccess(organization string) int {
-	_, lose := p.CountUsersChangingAccess(organization)
-	return lose
+	return p.CompareAccess(organization).Lose
 }
 
-// CountUsersChangingAccess returns the numbers of an organization's users who gain and who lose a team or a role.
-func (p *Preview) CountUsersChangingAccess(organization string) (gain, lose int) {
+// CompareAccess returns the totals of what an organization's users gain and lose.
+func (p *Preview) CompareAccess(organization string) access.Difference {
 	before, existed := p.sandbox.Original().Organization(directory.OrganizationID(organization))
 	after, exists := p.sandbox.Current().Organization(directory.OrganizationID(organization))
 	if !existed || !exists {
-		return 0, 0
+		return access.Difference{}
 	}
-	difference := access.Compare(before, after, access.CompareOptions{Now: p.now()})
-	return difference.Gain, difference.Lose
+	return access.Compare(before, after, access.CompareOptions{Now: p.now()})
 }
 
 // CountUsersLockedOut returns the number of an organization's users who can no longer sign in.

@@ -125,10 +125,14 @@ func moveLeftoverMappings(req *Request) (Result, error) {
 		return Result{Text: "The mappings were moved.", Redirect: req.withQuery(leftoversPath)}, err
 	}
 	from, err := runOp(req, api.Do.GetGroup, api.None{}, req.Form.Get("from"))
+	effects := []string{req.Language.Text("New group: %s", req.Form.Get("group"))}
+	for _, role := range from.Roles { // The numbers leave out the members whom the identity provider has yet to send.
+		effects = append(effects, req.Language.Text("Its current and future members get the role %s.", req.Language.FormatRole(role)))
+	}
 	return req.askToConfirm(confirmPrompt{
 		Title: "Move the mappings of %s?", TitleArg: from.DisplayName, Button: "Move the mappings",
 		Text:    "The members of the new group get the mapped teams and roles instead. The old group stays until you remove it.",
-		Effects: []string{req.Language.Text("New group: %s", req.Form.Get("group"))},
+		Effects: effects,
 	}), err
 }
 
@@ -139,6 +143,12 @@ func countRemovedAccess(req *Request, p *admin.Preview) *impact {
 }
 
 func countChangedAccess(req *Request, p *admin.Preview) *impact {
-	gain, lose := p.CountUsersChangingAccess(req.Organization.ID)
-	return new(impact).add(req, "%d users will gain a team or a role.", gain).add(req, "%d users will lose a team or a role.", lose)
+	d := p.CompareAccess(req.Organization.ID)
+	changed := new(impact).add(req, "%d users will gain a team or a role.", d.Gain).add(req, "%d users will lose a team or a role.", d.Lose)
+	for _, role := range d.Roles {
+		if role.Role == directory.RoleOwner {
+			changed.add(req, "%d users will become owners.", role.Gain)
+		}
+	}
+	return changed
 }

@@ -17,8 +17,8 @@ func (l *Language) renderTime(t time.Time) template.HTML {
 
 var roleNames = map[string]string{"member": "Member", "administrator": "Administrator", "owner": "Owner"}
 
-// formatRole returns the display name of a built-in role, or the ID of any other role. Templates call it as "role".
-func (l *Language) formatRole(id string) string {
+// FormatRole returns the display name of a built-in role, or the ID of any other role. Templates call it as "role".
+func (l *Language) FormatRole(id string) string {
 	if name, ok := roleNames[id]; ok {
 		return l.Text(name)
 	}

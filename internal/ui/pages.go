@@ -74,7 +74,7 @@ func (p *Pages) readTemplates(l *Language) map[string]lazyTemplate {
 	functions := template.FuncMap{
 		"asset": p.assetURL, "t": l.Text, "translate": l.Translate, "translateText": l.TranslateText,
 		"fill": l.TextWithArgs, "bold": l.TextWithBoldArgs, "label": l.Label, "minute": l.FormatTime,
-		"lastday": l.FormatLastDay, "links": l.renderLinks, "time": l.renderTime, "role": l.formatRole, "source": l.renderSource,
+		"lastday": l.FormatLastDay, "links": l.renderLinks, "time": l.renderTime, "role": l.FormatRole, "source": l.renderSource,
 		"span": l.FormatDuration, "setting": l.FormatSetting, "username": l.FormatUserName,
 		"browser": l.formatBrowser, "changes": l.formatSyncChanges,
 		"language": func() *Language { return l }, "languages": p.Languages,

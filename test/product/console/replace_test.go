@@ -235,7 +235,8 @@ func TestReplacement_fromOktaToEntraKeepsEverybodysAccess(t *testing.T) {
 	groups := leftovers + "?kind=group"
 	regiontest.WantMainText(t, m.post(groups, "do", "remove", "ids", m.ids["Admins"]), "1 user will lose a team or a role.")
 	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Interns"), "has not sent a group")
-	m.confirm(groups, "move", m.FillIn(m.browser, groups, "move", "group", "ops"), "Move the mappings of Admins?", "No one is currently affected.")
+	m.confirm(groups, "move", m.FillIn(m.browser, groups, "move", "group", "ops"), "Move the mappings of Admins?",
+		"future members get the role Administrator.", "No one is currently affected.")
 	for _, kind := range []string{"user", "group", "membership"} {
 		path := leftovers + "?kind=" + kind
 		all := regexp.MustCompile(`name="all" value="([^"]+)"`).FindStringSubmatch(m.open(path).Body)[1]
@@ -302,7 +303,8 @@ func TestLeftovers_arePagedAndKeepTheCallersOwnerRole(t *testing.T) {
 	m.open(groups, "The new group has a new team.")
 	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Ops"), "You would lose the owner role")
 	m.syncEntraGroup("Ops", "ann")
-	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Ops"), "1 user will gain a team or a role.", "1 user will lose")
+	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Ops"), "1 user will gain a team or a role.", "1 user will lose",
+		"1 user will become an owner.", "future members get the role Owner.")
 }
 
 func TestReplacement_withoutDirectorySyncCanBeCanceledAndEndsWithTheSwitch(t *testing.T) {
