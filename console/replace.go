@@ -242,6 +242,15 @@ func finishReplacement(req *Request) (Result, error) {
 	if flow.handsOverDirectory() && !flow.HasHandoverStarted() {
 		prompt.Effects = []string{req.Language.Text("Directory sync has not been handed over to the new identity provider.")}
 	}
+	if flow.HasHandoverStarted() && flow.Google == nil && !req.Form.Has("sure") {
+		leftovers, err := runOp(req, api.Do.ListLeftovers, api.LeftoverQuery{Paging: api.Paging{PageSize: 1}})
+		if err != nil {
+			return Result{}, err
+		}
+		if n := leftovers.Counts.Users; n > 0 {
+			prompt.Effects = []string{req.Language.Text("%d active users are left over, and would not be deactivated when they leave.", n)}
+		}
+	}
 	return withConfirmation(prompt, newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement is finished.", Redirect: "/sign-in"}))(req)
 }
 

@@ -232,6 +232,7 @@ func TestReplacement_fromOktaToEntraKeepsEverybodysAccess(t *testing.T) {
 	m.syncEntraGroup("IT", "ann", "cara")
 	m.syncEntraGroup("Ops", "bob")
 	m.open(leftovers, "Active users (1)", "DAN", "!CARA", "Groups (2)", "Group memberships (1)", "so far: 3.")
+	regiontest.WantMainText(t, m.post("/replace", "do", "finish"), "1 active user is left over")
 	groups := leftovers + "?kind=group"
 	regiontest.WantMainText(t, m.post(groups, "do", "remove", "ids", m.ids["Admins"]), "1 user will lose a team or a role.")
 	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Interns"), "has not sent a group")
@@ -242,7 +243,7 @@ func TestReplacement_fromOktaToEntraKeepsEverybodysAccess(t *testing.T) {
 		all := regexp.MustCompile(`name="all" value="([^"]+)"`).FindStringSubmatch(m.open(path).Body)[1]
 		regiontest.WantMainText(t, m.confirm(path, "remove", m.post(path, "do", "remove", "all", all)), "Nothing of this kind is left over.")
 	}
-	m.confirm(leftovers, "finish", m.post(leftovers, "do", "finish"))
+	m.confirm(leftovers, "finish", m.post(leftovers, "do", "finish"), "!left over")
 	m.open("", "!replacement")
 	m.open("/audit", "started to replace the identity provider", "removed BOB from a group", "ended the replacement")
 
