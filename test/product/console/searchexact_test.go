@@ -36,6 +36,8 @@ func TestSearch_findsTasksInReadersLanguageAndInEnglish(t *testing.T) {
 		{"leaver", "Austritt", "/people"},
 		{"audit", "wer geändert", "/audit"},
 		{"access report", "Zugriffsbericht", "/access-report"},
+		{"SIEM", "Logs senden", "/log-streams"},
+		{"replace provider", "Anbieter ersetzen", "/replace"},
 	} {
 		for _, in := range [][2]string{{"en", c.english}, {"de", c.english}, {"de", c.german}} {
 			page := f.Env.Do(regiontest.AdminRequest{
