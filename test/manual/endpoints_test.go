@@ -50,6 +50,7 @@ var resources = map[string]struct{ title, commands string }{
 	"Residency":           {"Residency and keyring", "residency report, pki rotate-keyring"},
 	"Roles":               {"Roles", "role"},
 	"SCIM clients":        {"SCIM clients", "scim-client"},
+	"SCIM credentials":    {"Health of SCIM credentials", "directory-sync credentials, directory-sync retire"},
 	"SCIM schemas":        {"SCIM schemas", "schema"},
 	"SCIM tokens":         {"SCIM tokens", "token"},
 	"Session":             {"Signed-in user", ""},

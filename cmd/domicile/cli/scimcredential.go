@@ -17,6 +17,6 @@ func newSCIMCredentialsCommand(t *target) *cobra.Command {
 }
 
 func newRetireCredentialCommand(t *target) *cobra.Command {
-	return newActionCommand(t, "retire", api.Do.RetireScimCredential, "End the warnings about a former SCIM token or OAuth client",
+	return newActionCommand(t, "retire", api.Do.RetireScimCredential, "Stop the warnings about a former SCIM token or OAuth client",
 		"Marked %s as retired.", "domicile directory-sync retire acme TOKEN-ID")
 }
