@@ -219,7 +219,7 @@ func createAndShowSCIMToken(req *Request) (Result, error) {
 }
 
 var revokeSCIMToken = withConfirmation(confirmPrompt{
-	Title: "Revoke the token?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
+	Title: "Revoke the token “%s”?", Text: "Identity providers that use it will lose access immediately.", Button: "Revoke",
 }, newButtonAction(api.Do.RevokeScimToken, Result{Text: "The token was revoked."}, "id"))
 
 func createSCIMClient(req *Request) (Result, error) {

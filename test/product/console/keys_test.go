@@ -35,11 +35,13 @@ func TestConsole_managesSCIMTokensOnAPIKeysPage(t *testing.T) {
 	listUsers := regiontest.AdminRequest{Method: "GET", Path: "/scim/v2/" + string(f.ID) + "/Users", Token: "Bearer " + token}
 	env.MustDo(http.StatusOK, listUsers)
 
-	rowPattern := regexp.MustCompile(`(?s)<strong>Provisioning</strong>.*?name="id" value="([^"]+)"`)
+	rowPattern := regexp.MustCompile(`(?s)<strong>Provisioning</strong>.*?name="id" value="([^"]+)".*?name="name" value="([^"]+)"`)
 	row := rowPattern.FindStringSubmatch(f.OpenPage("/keys").Body)
 	if row == nil {
 		t.Fatal("the page does not list the token")
 	}
+	question := f.SubmitAsOwner("/keys", url.Values{"do": {"revoke-token"}, "id": {row[1]}, "name": {row[2]}})
+	regiontest.WantMainText(t, question, "Revoke the token “Provisioning (…"+token[len(token)-4:]+")”?")
 	f.SubmitAsOwner("/keys", url.Values{"do": {"revoke-token"}, "id": {row[1]}, "sure": {"true"}})
 	env.MustDo(http.StatusUnauthorized, listUsers)
 	regiontest.WantMainText(t, f.OpenPage("/audit"), "revoked the SCIM token Provisioning")
