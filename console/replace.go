@@ -250,6 +250,9 @@ func finishReplacement(req *Request) (Result, error) {
 		if n := leftovers.Counts.Users; n > 0 {
 			prompt.Effects = []string{req.Language.Text("%d active users are left over, and would not be deactivated when they leave.", n)}
 		}
+		if n := leftovers.Counts.Groups; n > 0 {
+			prompt.Effects = append(prompt.Effects, req.Language.Text("%d groups are left over, and their members would keep what they grant.", n))
+		}
 	}
 	return withConfirmation(prompt, newButtonAction(api.Do.EndReplacement, Result{Text: "The replacement is finished.", Redirect: "/sign-in"}))(req)
 }

@@ -232,7 +232,7 @@ func TestReplacement_fromOktaToEntraKeepsEverybodysAccess(t *testing.T) {
 	m.syncEntraGroup("IT", "ann", "cara")
 	m.syncEntraGroup("Ops", "bob")
 	m.open(leftovers, "Active users (1)", "DAN", "!CARA", "Groups (2)", "Group memberships (1)", "so far: 3.")
-	regiontest.WantMainText(t, m.post("/replace", "do", "finish"), "1 active user is left over")
+	regiontest.WantMainText(t, m.post("/replace", "do", "finish"), "1 active user is left over", "2 groups are left over")
 	groups := leftovers + "?kind=group"
 	regiontest.WantMainText(t, m.post(groups, "do", "remove", "ids", m.ids["Admins"]), "1 user will lose a team or a role.")
 	regiontest.WantMainText(t, m.FillIn(m.browser, groups, "move", "group", "Interns"), "has not sent a group")
