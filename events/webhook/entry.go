@@ -177,7 +177,9 @@ func summarize(entry *api.StreamEntry) string {
 		add(entry.SignIn.Email)
 		add(entry.SignIn.Reason)
 	}
-	add(entry.Role)
+	for _, part := range describeChange(entry) {
+		add(part)
+	}
 	line := entry.Type
 	if len(names) > 0 {
 		line += ": " + strings.Join(names, ", ")
@@ -186,4 +188,24 @@ func summarize(entry *api.StreamEntry) string {
 		line += " (by " + cmp.Or(entry.Actor.Name, entry.Actor.Type) + ")"
 	}
 	return line
+}
+
+// describeChange returns what an entry has changed, where the type and the names do not say it.
+func describeChange(entry *api.StreamEntry) (parts []string) {
+	switch entry.Type {
+	case "role.changed":
+		return append([]string{cmp.Or(entry.Role, "no role")}, entry.Roles...)
+	case "audit.organization.changed":
+		for _, change := range entry.Changes {
+			parts = append(parts, change.Field)
+		}
+		return parts
+	case "audit.access.changed":
+		detail := entry.Log.Detail
+		for _, m := range entry.Mentions {
+			detail = strings.ReplaceAll(detail, m.ID, cmp.Or(m.Name, m.ID))
+		}
+		return []string{detail}
+	}
+	return []string{entry.Role}
 }
