@@ -26,6 +26,20 @@ func createLogStream(req *Request) (Result, error) {
 	return Result{Text: "The log stream was added. Send a test event to check it.", Redirect: "/webhooks/" + created.ID}, err
 }
 
+// chooseWebhookAction returns an action for the page that webhooks and log streams share.
+func chooseWebhookAction(get api.Operation[api.None, api.Webhook], forWebhook, forStream Action) Action {
+	return func(req *Request) (Result, error) {
+		webhook, err := runOp(req, get, api.None{}, req.ID)
+		if err != nil {
+			return Result{}, err
+		}
+		if webhook.Format != "" {
+			return forStream(req)
+		}
+		return forWebhook(req)
+	}
+}
+
 // checkLogStream adds a stream that is failing, or has lost entries.
 func (l *attentionList) checkLogStream(stream *api.Webhook, isFailing bool) {
 	add := func(text string) *attentionItem {
@@ -42,6 +56,9 @@ func (l *attentionList) checkLogStream(stream *api.Webhook, isFailing bool) {
 }
 
 var (
+	confirmDeleteLogStream = confirmPrompt{
+		Title: "Delete the log stream?", Text: "Your SIEM will no longer receive entries.", Button: "Delete",
+	}
 	confirmSkipBatch = confirmPrompt{
 		Title: "Skip the batch?", Text: "Your SIEM will not receive the entries of the last attempt.", Button: "Skip",
 	}

@@ -28,7 +28,9 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 		{
 			Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook,
 			Show: newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
-				"save":   newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
+				"save": chooseWebhookAction(do.GetWebhook,
+					newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
+					newFormAction(do.UpdateWebhook, Result{Text: "The log stream was updated."})),
 				"rotate": newWebhookSecretAction(do.RotateWebhookSecret),
 				"finish": newWebhookAction(do.FinishWebhookRotation, api.None{},
 					"The rotation is complete. Events are now signed only with the new secret."),
@@ -39,9 +41,11 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 				"resend": withConfirmation(confirmResend,
 					newWebhookAction(do.ReplayWebhook, api.WebhookReplay{After: "oldest"}, "The earlier entries are being sent.")),
 				"test": newTestEventAction(do.TestWebhook, do.GetWebhook),
-				"delete": withConfirmation(confirmDeleteWebhook, newButtonAction(do.DeleteWebhook, Result{
-					Text: "The webhook was deleted.", Redirect: "/webhooks",
-				})),
+				"delete": chooseWebhookAction(do.GetWebhook,
+					withConfirmation(confirmDeleteWebhook,
+						newButtonAction(do.DeleteWebhook, Result{Text: "The webhook was deleted.", Redirect: "/webhooks"})),
+					withConfirmation(confirmDeleteLogStream,
+						newButtonAction(do.DeleteWebhook, Result{Text: "The log stream was deleted.", Redirect: "/log-streams"}))),
 			}, CallsExternalHost: true,
 			Name: nameFrom(do.GetWebhook, func(_ *Request, w api.Webhook) string { return w.Name }),
 		},

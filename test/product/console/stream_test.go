@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/http"
+	"net/http/cookiejar"
 	"net/url"
 	"regexp"
 	"slices"
@@ -80,6 +81,25 @@ func TestConsole_reportsProblemsOfLogStream(t *testing.T) {
 			if !strings.Contains(page, text) {
 				t.Errorf("the page %q lacks %q", path, text)
 			}
+		}
+	}
+}
+
+func TestStreamPage_saysLogStreamAndReturnsToTheirList(t *testing.T) {
+	env := regiontest.NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	env.Server.Client().Jar, _ = cookiejar.New(nil)
+	id := f.CreateResource("/webhooks", `{"name":"SIEM","url":"https://localhost/","format":"splunk"}`)
+	for _, step := range []struct {
+		form     url.Values
+		wantText string
+	}{
+		{url.Values{"do": {"save"}, "name": {"Splunk"}}, "The log stream was updated."},
+		{url.Values{"do": {"delete"}}, "Delete the log stream?"},
+		{url.Values{"do": {"delete"}, "sure": {"true"}}, "There are no log streams yet."},
+	} {
+		if got := f.SubmitAsOwner("/webhooks/"+id, step.form); !strings.Contains(got.Body, step.wantText) {
+			t.Errorf("%v: %d, want %q\n%s", step.form, got.Status, step.wantText, got.Body)
 		}
 	}
 }
