@@ -73,8 +73,10 @@ func TestConsole_reportsProblemsOfLogStream(t *testing.T) {
 	})
 	f.SubmitAsOwner("/webhooks/"+id, url.Values{"do": {"save"}, "url": {"https://localhost/other"}})
 	for path, texts := range map[string][]string{
-		"":                {"A log stream is failing.", "A log stream has lost entries."},
-		"/webhooks/" + id: {"Skip this batch", "Batch of 9", "before they could be delivered: 100.", "was deleted when the URL changed"},
+		"": {"A log stream is failing.", "A log stream has lost entries."},
+		"/webhooks/" + id: {
+			"retries automatically", "Skip this batch", "Batch of 9", "before they could be delivered: 100.", "was deleted when the URL changed",
+		},
 	} {
 		page := f.OpenPage(path).Body
 		for _, text := range texts {
