@@ -55,11 +55,10 @@ const (
 	Level22 = 22
 	Level23 = 23 // an erasure keeps a hash of each linked account
 	Level24 = 24 // a removal keeps every linked Google account out
-	// unreleased: blocked users, absences, held sign-ins and refused accounts, links by an owner, the rule and details of a sign-in; SCIM takes
-	// over just-in-time users; bindings of Google accounts, the removals that wait, and patterns for groups; the repair of the time, and
-	// the delay of deletions after a jump; kept SAML certificates
-	// the use of each SCIM credential, and the mark that it is retired; the members of a group in the sync log
-	// each account's last sign-in
-	// log streams, and IP addresses in the audit log
+	// unreleased. Sign-ins: holds, refused accounts and links by an owner; the rule and details of a sign-in; each account's last
+	// sign-in; kept SAML certificates. Users: blocks and absences; SCIM takes over just-in-time users. Directory sync: bindings of Google
+	// accounts, the removals that wait, and patterns for groups; the use of each SCIM credential, and the mark that it is retired;
+	// members in the sync log; the replacement of an identity provider. Logs: streams, and IP addresses in the audit log.
+	// Time: its repair, and the delay of deletions after a jump.
 	Level25 = 25
 )
