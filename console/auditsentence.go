@@ -255,4 +255,5 @@ var auditEvents = map[string]string{
 	"users.renamed":                      "{actor} changed the user names of %d users",
 	"webhook.changed":                    "{actor} saved the webhook {subject}",
 	"webhook.deleted":                    "{actor} deleted the webhook {subject}",
+	"webhook.skipped":                    "{actor} skipped entries of the log stream {subject}",
 }

@@ -66,11 +66,15 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	default:
 		next.Cursor = tx.state.EndOfFeed()
 	}
+	event := "webhook.changed"
 	if p.SetCursor {
+		if next.IsStream() && next.Cursor.Before(p.From) {
+			event = "webhook.skipped" // An auditor must be able to tell that the SIEM lacks entries.
+		}
 		next.WebhookProgress = next.WithAttempts(p.From, 0, nil)
 	}
 	state.Webhooks.Put(tx.state, next)
-	tx.audit("webhook.changed", string(p.ID), next.Name, auditDiff(tx, old, next, webhookAuditValues)...)
+	tx.audit(event, string(p.ID), next.Name, auditDiff(tx, old, next, webhookAuditValues)...)
 	return tx.resultForChange(next.Created), nil
 }
 

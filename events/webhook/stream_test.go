@@ -230,6 +230,16 @@ func TestStream_skipsAndRepeatsOnRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.wantMessages(t, "user.created: before (by operator)", "user.created: ada (by operator)", "user.created: alan (by operator)")
+		o, _ := w.ledger.FSM.View().Organization(acme)
+		skips := 0
+		for row := range o.AuditRows() {
+			if row.Event == "webhook.skipped" {
+				skips++
+			}
+		}
+		if skips != 1 {
+			t.Errorf("the audit log has %d skips, want 1", skips)
+		}
 	})
 }
 
