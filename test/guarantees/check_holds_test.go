@@ -148,17 +148,21 @@ func (t *transition) recordBlocks() {
 	}
 }
 
-// checkBlock checks that a user is blocked exactly if an owner has blocked them, or an earlier user with their externalId.
+// checkBlock checks that a user is blocked exactly if an owner has blocked them, an earlier user with their externalId, or the user
+// whom they supersede.
 func (t *transition) checkBlock(user object) {
 	id, externalID := user.id(), user.getString("external_id")
 	old := t.before.findResource("user", id)
 	_, isBlocked := t.blocked[id]
 	inherits := (old == nil || old["external_id"] != user["external_id"]) && t.isExternalIDBlocked(externalID)
 	isFromBackup := t.deletedWithoutCopy && user.getBool("blocked")
+	supersedes := old == nil && user.getBool("blocked") && slices.ContainsFunc(t.before.resources["user"], func(former object) bool {
+		return former.getBool("blocked") && t.after.findResource("user", former.id()) == nil
+	})
 	switch {
 	case (isBlocked || inherits) && !user.getBool("blocked"):
 		t.fail(revocations, "a block does not apply", "%s", t.describe(user))
-	case isBlocked, inherits, isFromBackup:
+	case isBlocked, inherits, isFromBackup, supersedes:
 		t.blocked[id] = externalID
 		if inherits && !isBlocked {
 			t.succeeded["inherited block"]++

@@ -95,14 +95,14 @@ var credentialSteps = []stepKind{
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
 	}},
-	{1, func(sc *stepContext) {
+	{1, fromLevel25(func(sc *stepContext) {
 		if created := sc.runOperation(do.CreateWebhook.Spec, object{
 			"name": "SIEM", "url": sc.receiver.URL, "format": "json_array", "attributes": listedAttributes,
 			"header_name": "Authorization", "header_value": "Bearer siem",
 		}); created.isSuccess() {
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
-	}},
+	})},
 	{1, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
 		sc.runOperation(do.UpdateWebhook.Spec, object{

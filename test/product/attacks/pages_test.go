@@ -275,9 +275,11 @@ func TestAttack54_usersCannotBeEnumerated(t *testing.T) {
 	groups := make(map[string][]func() regiontest.Reply)
 	add := func(name string, try func() regiontest.Reply) { groups[name] = append(groups[name], try) }
 	for _, address := range emailsToProbe() {
-		add("email in a domain with SSO", post("/login/start", url.Values{"email": {address}}))
-		add("email on the organization's sign-in page",
-			post("/login/start", url.Values{"organization": {"acme"}, "email": {address}}))
+		// The cookie holds the typed address, so each address is compared with an unknown one of the same length.
+		for _, typed := range []string{strings.Repeat("x", strings.Index(address, "@")) + "@acme.example", address} {
+			add(address+" in a domain with SSO", post("/login/start", url.Values{"email": {typed}}))
+			add(address+" on the organization's sign-in page", post("/login/start", url.Values{"organization": {"acme"}, "email": {typed}}))
+		}
 		add("emailed code", post("/login/local/mail", url.Values{"email": {address}, "organization": {"acme"}}))
 		add("emailed code without an organization", post("/login/local/mail", url.Values{"email": {address}}))
 		add("recovery code", post("/login/emergency/recovery", url.Values{

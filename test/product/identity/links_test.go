@@ -62,7 +62,7 @@ func TestLinks_showTheirEvidence(t *testing.T) {
 		}
 		_, path, _ := strings.Cut(api.Do.SaveSignIns.Endpoint(string(w.ID), ""), " ")
 		csv := w.Do(regiontest.AdminRequest{Method: "GET", Path: path}).Body
-		if !strings.Contains(csv, ",evidence,rule\r\n") || !strings.Contains(csv, ",email,names\r\n") {
+		if !strings.Contains(csv, ",evidence,rule,") || !strings.Contains(csv, ",email,names,") {
 			t.Errorf("the CSV file is %q", csv)
 		}
 		console := regiontest.OpenSAMLConsole(w.SAMLOrg)
