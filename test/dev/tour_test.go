@@ -54,7 +54,7 @@ func TestTour_worksWithInstalledBinary(t *testing.T) {
 	clickAndWait(t, browser, "restore it", `form:has(input[value="restore-step"]) button`)
 	awaitText(t, browser, losses, "Access was restored.")
 
-	term.run(t, tour.next("sh"), "team Engineering", " by token ")
+	term.run(t, tour.next("sh"), "team Engineering", " by Ada Byron")
 	term.run(t, tour.next("sh"), "us-3", "signature")
 
 	term.run(t, tour.next("sh"), "was killed")
