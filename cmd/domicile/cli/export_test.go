@@ -130,6 +130,11 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 		var access api.UserAccess
 		s.runJSON(&single, "user", "get", "acme", user.ID)
 		s.runJSON(&access, "explain", "acme", user.ID)
+		for _, team := range access.Teams {
+			for i := range team.Reasons {
+				team.Reasons[i].ActorName = "" // An export identifies actors by their IDs.
+			}
+		}
 		if !reflect.DeepEqual(single.Groups, user.Groups) || single.Phone != user.Phone || user.UserAccess.Role != access.Role {
 			t.Errorf("%+v was exported as %+v", single, user)
 		}
