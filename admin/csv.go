@@ -98,9 +98,9 @@ func formatCSVCell(v any) string {
 }
 
 // escapeCSVText prefixes text with an apostrophe if a spreadsheet would interpret it as a formula or reformat it as a
-// number. Text that already starts with an apostrophe is also prefixed, so removing one leading apostrophe always
-// restores the original.
+// number. Text that already starts with an apostrophe is also prefixed, so a program can remove one leading apostrophe.
 func escapeCSVText(text string) string {
+	text = escapeInnerFormulas(text)
 	if text != "" &&
 		(strings.ContainsAny(text[:1], "=+-@\t\r\n'") || strings.HasPrefix(text, "＝") || strings.HasPrefix(text, "＋") ||
 			strings.HasPrefix(text, "－") || strings.HasPrefix(text, "＠") || isNonCanonicalNumber(text)) {
@@ -112,9 +112,7 @@ func escapeCSVText(text string) string {
 // escapeCSVName is like escapeCSVText, but also protects a name that a spreadsheet would turn into a date, a time, an amount or a truth
 // value, such as the teams "3-4" and "May 2030".
 func escapeCSVName(name string) string {
-	if strings.ContainsAny(name, ";\t\r\n") {
-		name = formulaAfterSeparator.ReplaceAllString(name, "$1'$2")
-	}
+	name = escapeInnerFormulas(name)
 	if escaped := escapeCSVText(name); escaped != name {
 		return escaped
 	}
@@ -124,6 +122,14 @@ func escapeCSVName(name string) string {
 		return "'" + name
 	}
 	return name
+}
+
+// escapeInnerFormulas puts an apostrophe before each formula that follows a separator.
+func escapeInnerFormulas(text string) string {
+	if !strings.ContainsAny(text, ";\t\r\n") {
+		return text
+	}
+	return formulaAfterSeparator.ReplaceAllString(text, "$1'$2")
 }
 
 // formulaAfterSeparator matches where a formula would start in a spreadsheet that splits lines at semicolons or tabs, as Excel does in

@@ -227,6 +227,10 @@ func TestAccessReport_hasNoFormulaForSpreadsheetsThatSplitAtSemicolons(t *testin
 			}
 		}
 	}
+	f.MustSendSCIM("POST", "/Users", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"x;=1+1"}`)
+	if cells := readCSVColumn(t, f.OpenPage("/sync-log.csv").Body, "name"); !slices.Contains(cells, "x;'=1+1") {
+		t.Errorf("the sync log has the names %q", cells)
+	}
 }
 
 func TestAccessReport_hasNothingOfErasedUsersOrWithheldAttributes(t *testing.T) {
