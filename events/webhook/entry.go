@@ -206,6 +206,8 @@ func describeChange(entry *api.StreamEntry) (parts []string) {
 			detail = strings.ReplaceAll(detail, m.ID, cmp.Or(m.Name, m.ID))
 		}
 		return []string{detail}
+	case "audit.team.deleted", "audit.key.deleted", "audit.webhook.deleted", "audit.token.revoked":
+		return []string{entry.Log.Detail} // Only the entry itself still has the name.
 	}
 	return []string{entry.Role}
 }

@@ -14,6 +14,7 @@ func TestSummarize_saysWhatChanged(t *testing.T) {
 		"audit.organization.changed: name, break_glass": {
 			Event: api.Event{Type: "audit.organization.changed"}, Changes: []api.AuditChange{{Field: "name"}, {Field: "break_glass"}},
 		},
+		"audit.team.deleted: Support": {Event: api.Event{Type: "audit.team.deleted", Log: &api.EventLog{Detail: "Support"}}},
 		"audit.access.changed: Ann, +member of team Support": {
 			Event:    api.Event{Type: "audit.access.changed", User: ann, Log: &api.EventLog{Detail: "+member of team 4f2a"}},
 			Mentions: []api.Mention{{ID: "4f2a", Name: "Support"}},
