@@ -19,7 +19,7 @@ var UserOperations = []api.Spec{
 	api.Do.GetUser.Spec, api.Do.DryRunScim.Spec, api.Do.GetUserAccess.Spec, api.Do.ListUserAttributes.Spec,
 	api.Do.ListUserLinks.Spec, api.Do.ListCredentials.Spec, api.Do.ListSessions.Spec, api.Do.ListSignIns.Spec,
 	api.Do.ListAudit.Spec, api.Do.ListSyncLog.Spec, api.Do.GetSyncRow.Spec, api.Do.ListLosses.Spec, api.Do.GetLoss.Spec,
-	api.Do.ListRetiredLinks.Spec,
+	api.Do.ListRetiredLinks.Spec, api.Do.GetUserActivity.Spec,
 }
 
 // UserData holds everything that a region stores about a user. Some fields are empty if the user has been deleted.
@@ -35,6 +35,7 @@ type UserData struct {
 	RetiredLinks []api.RetiredLink   `json:"retired_links,omitempty"`
 	Credentials  []api.Credentials   `json:"credentials"`
 	Sessions     []api.PersonSession `json:"sessions,omitzero"`
+	LastSignIn   *time.Time          `json:"last_sign_in_at,omitempty"` // outlasts the entries in SignIns
 	SignIns      []api.SignInRow     `json:"sign_ins"`
 	Losses       []UserLoss          `json:"losses"`
 	Audit        []api.AuditRow      `json:"audit"`
@@ -61,7 +62,7 @@ func CollectUser(ctx context.Context, source Source, origin Origin, id string) (
 	}
 	for _, collect := range []func(context.Context) error{
 		c.collectSCIM, c.collectAccess, c.collectAttributes, c.collectLinks, c.collectCredentials, c.collectSessions,
-		c.collectSignIns, c.collectAudit, c.collectSyncLog, c.collectLosses, c.collectRetiredLinks,
+		c.collectSignIns, c.collectAudit, c.collectSyncLog, c.collectLosses, c.collectRetiredLinks, c.collectLastSignIn,
 	} {
 		if err := c.ignoreNotFound(collect(ctx)); err != nil {
 			return nil, err
@@ -115,6 +116,12 @@ func (c userCollector) collectLinks(ctx context.Context) error {
 func (c userCollector) collectRetiredLinks(ctx context.Context) error {
 	list, err := get(ctx, c.source, api.Do.ListRetiredLinks, c.User.ID, api.None{})
 	c.RetiredLinks = list.Links
+	return err
+}
+
+func (c userCollector) collectLastSignIn(ctx context.Context) error {
+	activity, err := get(ctx, c.source, api.Do.GetUserActivity, c.User.ID, api.None{})
+	c.LastSignIn = activity.LastSignIn
 	return err
 }
 

@@ -132,7 +132,7 @@ func TestOrgExport_writesOrganizationData(t *testing.T) {
 		s.runJSON(&access, "explain", "acme", user.ID)
 		for _, team := range access.Teams {
 			for i := range team.Reasons {
-				team.Reasons[i].ActorName = "" // An export identifies actors by their IDs.
+				team.Reasons[i].ActorName = "" // An organization's export identifies actors by their IDs.
 			}
 		}
 		if !reflect.DeepEqual(single.Groups, user.Groups) || single.Phone != user.Phone || user.UserAccess.Role != access.Role {
