@@ -27,7 +27,7 @@ var sampleBodies = map[string]string{
 	"rotateSecret": `{"client_secret":"stolen"}`, "editConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`,
 	"createConnectionRequest": `{"issuer":"https://evil.example","client_id":"x"}`, "claimDomain": `{"name":"more.example"}`,
 	"inviteUser": `{"email":"x@evil.example"}`, "createToken": `{"name":"x"}`, "createClient": `{"name":"x"}`,
-	"updateOrganization": `{"break_glass":[]}`, "returnConnectionRequest": `{"note":"x"}`,
+	"updateOrganization": `{"break_glass":[]}`, "returnConnectionRequest": `{"note":"x"}`, "moveLeftoverMappings": `{"group":"x"}`,
 	"createConnection":  `{"issuer":"https://evil.example","client_id":"x","client_secret":"y"}`,
 	"replaceConnection": `{"issuer":"https://evil.example","client_id":"x","client_secret":"y"}`,
 }
@@ -148,9 +148,14 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 			if r.ID == api.Do.ExplainUserAccess.ID {
 				path += "?of=member"
 			}
+			want := http.StatusNotFound
+			if strings.Contains(r.Path, ":leftover") { // Anything that is not a leftover gets this status, whether it exists or not.
+				path = strings.Replace(path, "/leftovers/none", "/leftovers/"+theirs.Params["user"], 1)
+				want = http.StatusConflict
+			}
 			if got := env.Do(regiontest.AdminRequest{
 				Method: r.Method, Path: path, Session: mine.Owner, Body: sampleBodyFor(r),
-			}); got.Status != http.StatusNotFound {
+			}); got.Status != want {
 				t.Errorf("status %d: %s", got.Status, got.Body)
 			}
 			if after := snapshotOrg(env, theirs); !regiontest.EqualJSON(before, after) {
