@@ -12,7 +12,8 @@ import (
 
 var accessMapPage = Page{
 	Path: "/access-map", Title: "Access map", Section: sectionTeams, File: "access-map", Requires: api.Do.ListGroups,
-	Show: showAccessMap,
+	Guide: "docs/customers/teams.md#check-who-has-access",
+	Show:  showAccessMap,
 }
 
 // These limits keep the picture readable and small, however many mappings there are. A page shows maxMapGroups groups.

@@ -10,6 +10,7 @@ const agentsPath = "/agents"
 
 var agentsPage = Page{
 	Path: agentsPath, Title: "Agents", Section: sectionUsers, File: "agents", Requires: api.Do.ListAgents, Show: showAgents,
+	Guide: "docs/customers/agents.md",
 	Actions: map[string]Action{
 		"revoke-agent": revokeAgent,
 		"forbid":       forbidAgentApplication,

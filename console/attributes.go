@@ -11,7 +11,8 @@ import (
 var attributePages = []Page{
 	{
 		Path: "/attributes", Title: "Attributes", Section: sectionSync, File: "attributes", Requires: api.Do.ListAttributes,
-		Show: showAttributes, Actions: map[string]Action{
+		Guide: "docs/customers/personal-data.md#withhold-an-attribute",
+		Show:  showAttributes, Actions: map[string]Action{
 			"withhold": newWithholdAttributeAction(true, "This attribute is now withheld.",
 				"All custom attributes are now withheld."),
 			"release": newWithholdAttributeAction(false, "This attribute is no longer withheld.",

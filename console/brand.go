@@ -9,6 +9,7 @@ import (
 var brandPages = []Page{
 	{
 		Path: "/brand", Title: "Brand", Section: sectionSettings, File: "brand", Requires: api.Do.UpdateBrand,
+		Guide:   "docs/customers/brand.md",
 		APICall: api.Do.GetBrand, Show: showBrand, Actions: map[string]Action{
 			"save": saveBrand, "remove-logo": removeLogo,
 			"remove": withConfirmation(removeBrandPrompt,

@@ -14,6 +14,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
+	"domicile/internal/ui"
 )
 
 // connectPageData is the template data for the page that connects an identity provider. The guided setup shows
@@ -30,6 +31,8 @@ type connectPageData struct {
 	RemovesLegacy   bool   // the change removes the connection's legacy values
 	ReplaceURL      string // URL of the task that replaces an existing connection's identity provider, if the caller may open it
 }
+
+func (d connectPageData) pageGuide() ui.Guide { return findSignInGuide(d.Provider) }
 
 // canChangeGroups mirrors the rule of the admin service, so that a form does not offer what would be refused.
 func canChangeGroups(caller api.Caller) bool {

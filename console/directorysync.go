@@ -11,6 +11,7 @@ import (
 var directorySyncPages = []Page{
 	{
 		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
+		Guide:    "docs/customers/directory-sync.md",
 		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Action{
 			"request": requestDirectorySync, "activate": activateDirectorySync,
 			"withdraw":        newButtonAction(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),

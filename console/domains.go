@@ -10,6 +10,7 @@ import (
 var domainPages = []Page{
 	{
 		Path: "/domains", Title: "Domains", Section: sectionSignIn, File: "domains", Requires: api.Do.ListDomains,
+		Guide:             "docs/customers/domains.md",
 		CallsExternalHost: true, Show: showDomains, Actions: map[string]Action{
 			"claim": claimDomain, "verify": verifyDomain, "remove": confirmDomainRemoval, "remove-now": removeDomain,
 		},

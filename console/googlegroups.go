@@ -28,6 +28,7 @@ const (
 // googleGroupsPage is apart from GoogleSyncPage, because showing it contacts Google.
 var googleGroupsPage = Page{
 	Path: googleGroupsPath, Title: "Select users and groups", Parent: googleSyncPath, File: "google-groups",
+	Guide:    "docs/customers/google-sync.md#connect",
 	Requires: api.Do.UpdateGoogleSync, APICall: api.Do.ListGoogleGroups, CallsExternalHost: true, Show: showGoogleGroups,
 	Actions: map[string]Action{"search": searchGoogleGroups, "save": saveGoogleSelection},
 }

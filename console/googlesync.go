@@ -26,6 +26,7 @@ const GoogleConnectedText = "Google Workspace is connected."
 // GoogleSyncPage shows the sync with Google Workspace.
 var GoogleSyncPage = Page{
 	Path: googleSyncPath, Title: googleName, Section: sectionSync, File: "google-sync", IsRelevant: hasToDoWithGoogle,
+	Guide:    "docs/customers/google-sync.md",
 	Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
 	Show:    func(req *Request) (any, error) { return loadGoogleFindings(req) },
 	Actions: newGoogleSyncActions(),
@@ -49,7 +50,8 @@ func disconnectGoogle(req *Request) (Result, error) {
 // the forms of another page would not work.
 var GoogleConsentFailurePage = Page{
 	Title: "Consent", Parent: googleSyncPath, File: "google-consent", Requires: api.Do.GetGoogleSync,
-	Show: func(*Request) (any, error) { return new(googleSyncData), nil },
+	Guide: "docs/customers/google-sync.md#connect",
+	Show:  func(*Request) (any, error) { return new(googleSyncData), nil },
 }
 
 // FindGoogleConsentStart returns the path of the page on which a consent began, given the path of the page that follows it.

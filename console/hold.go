@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/ui"
 )
 
 // holdData is the data for the page of one held sign-in.
@@ -39,6 +40,8 @@ type comparedValue struct {
 	Text            string
 	IsSame, Differs bool
 }
+
+func (d holdData) pageGuide() ui.Guide { return d.Guide() }
 
 // CanGetAnotherAddress reports whether an owner can change the user's address.
 func (c candidateView) CanGetAnotherAddress() bool { return c.Source != "scim" && c.State == "active" }

@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/internal/ui"
 )
 
 const holdsPath = "/held-sign-ins"
@@ -16,11 +17,13 @@ const holdsPath = "/held-sign-ins"
 var holdPages = []Page{
 	{
 		Path: holdsPath, Title: "Held sign-ins", Section: sectionUsers, File: "held-sign-ins", Requires: api.Do.ListHolds, Show: showHolds,
+		Guide:   "docs/customers/held-sign-ins.md",
 		Actions: map[string]Action{"answer-all": answerAllHolds, "allow": allowAccount},
 		Tasks:   []string{"Say whose account it is: rehire, duplicate, link, waiting"},
 	},
 	{
 		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold, Show: showHold,
+		Guide:   "docs/customers/held-sign-ins.md",
 		Actions: map[string]Action{"same-person": answerSamePerson, "different-person": answerDifferentPerson, "refuse": refuseAccount},
 		Name:    nameHold,
 	},
@@ -96,6 +99,17 @@ func (h holdView) IsAboutDuplicate() bool { return h.Cause == directory.HoldDupl
 
 // IsFromGoogleSync reports whether a run asks the question, so that nobody may have tried to sign in.
 func (h holdView) IsFromGoogleSync() bool { return h.Cause == directory.HoldGoogleAccount.String() }
+
+// Guide returns the guide that says how to answer the question.
+func (h holdView) Guide() ui.Guide {
+	switch {
+	case h.IsAboutUser():
+		return "docs/customers/held-sign-ins.md#a-user-who-was-reactivated-with-another-external-id"
+	case h.IsFromGoogleSync():
+		return "docs/customers/google-findings.md#questions"
+	}
+	return "docs/customers/held-sign-ins.md"
+}
 
 // Label returns the value by which an owner most easily recognizes the account.
 func (h holdView) Label() string {

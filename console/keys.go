@@ -10,7 +10,8 @@ import (
 var keyPages = []Page{
 	{
 		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListOrganizationKeys,
-		Show: showOrganizationKeys, Actions: map[string]Action{
+		Guide: "docs/customers/console.md#use-the-api",
+		Show:  showOrganizationKeys, Actions: map[string]Action{
 			"create":      createOrganizationKey,
 			"revoke":      newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
 			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),

@@ -18,6 +18,7 @@ import (
 var logPages = []Page{
 	{
 		Path:     "/sync-log",
+		Guide:    "docs/customers/logs.md",
 		Title:    "Sync log",
 		Section:  sectionLogs,
 		File:     "sync-log",
@@ -31,13 +32,15 @@ var logPages = []Page{
 	},
 	{
 		Path: "/sync-log/:id", Title: "SCIM request", Parent: "/sync-log", File: "sync-row", Requires: api.Do.GetSyncRow,
-		Show: showSyncRow, Actions: map[string]Action{
+		Guide: "docs/customers/logs.md#fix-a-failed-sync-request",
+		Show:  showSyncRow, Actions: map[string]Action{
 			"replay": replaySyncRow,
 		},
 		Name: nameFrom(api.Do.GetSyncRow, func(req *Request, row api.SyncRow) string { return req.newSyncLogRow(row).Sentence.String() }),
 	},
 	{
 		Path:     "/sign-ins",
+		Guide:    "docs/customers/refusals.md",
 		Title:    "Sign-ins",
 		Section:  sectionLogs,
 		File:     "sign-ins",
@@ -48,11 +51,13 @@ var logPages = []Page{
 	},
 	{
 		Path: "/sign-ins/:id", Title: "Sign-in attempt", Parent: "/sign-ins", File: "sign-in-entry", Requires: api.Do.GetSignIn,
-		Show: showSignInEntry,
-		Name: nameFrom(api.Do.GetSignIn, func(req *Request, e api.SignInEntry) string { return req.newSignInRow(e.SignInRow).Sentence.String() }),
+		Guide: "docs/customers/refusals.md",
+		Show:  showSignInEntry,
+		Name:  nameFrom(api.Do.GetSignIn, func(req *Request, e api.SignInEntry) string { return req.newSignInRow(e.SignInRow).Sentence.String() }),
 	},
 	{
 		Path:     "/audit",
+		Guide:    "docs/customers/logs.md",
 		Title:    "Audit log",
 		Section:  sectionLogs,
 		File:     "audit",

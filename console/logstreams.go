@@ -5,12 +5,14 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/ui"
 )
 
 // logStreamPages lists and creates log streams. A stream is a webhook, and shares the webhook's page.
 var logStreamPages = []Page{{
 	Path: "/log-streams", Title: "Log streams", Section: sectionLogs, File: "log-streams", Requires: api.Do.ListWebhooks,
-	Show: showLogStreams, Actions: map[string]Action{"create": createLogStream},
+	Guide: "docs/customers/siem.md",
+	Show:  showLogStreams, Actions: map[string]Action{"create": createLogStream},
 	Tasks: []string{"Send logs to a SIEM: Splunk, Datadog, audit log, sign-ins, stream"},
 }}
 
@@ -24,6 +26,13 @@ func showLogStreams(req *Request) (any, error) {
 func createLogStream(req *Request) (Result, error) {
 	created, err := runOpWithForm(req, api.Do.CreateWebhook, req.Form)
 	return Result{Text: "The log stream was added. Send a test event to check it.", Redirect: "/webhooks/" + created.ID}, err
+}
+
+func (d webhookData) pageGuide() ui.Guide {
+	if d.Format == "" {
+		return ""
+	}
+	return "docs/customers/siem.md"
 }
 
 // chooseWebhookAction returns an action for the page that webhooks and log streams share.

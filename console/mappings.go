@@ -18,7 +18,8 @@ import (
 var mappingPages = []Page{
 	{
 		Path: "/rules", Title: "Group mappings", Section: sectionTeams, File: "rules", Requires: api.Do.GetAccess,
-		Show: showMappings, Actions: map[string]Action{
+		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
+		Show:  showMappings, Actions: map[string]Action{
 			"edit": editMappings, "review": reviewMappings, "take-over": replaceDeletedGroups,
 		},
 		Tasks: []string{"Give a group a role or a team: map, rules, roles, administrator"},
@@ -26,7 +27,8 @@ var mappingPages = []Page{
 	accessMapPage,
 	{
 		Path: "/rules/review", Title: "Review", Parent: "/rules", File: "review", Requires: api.Do.PreviewAccess,
-		Show: showMappingReview, Actions: map[string]Action{
+		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
+		Show:  showMappingReview, Actions: map[string]Action{
 			"review": reviewMappings, "apply": applyMappings,
 		},
 	},

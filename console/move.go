@@ -5,6 +5,7 @@ import "domicile/internal/api"
 var movePages = []Page{
 	{
 		Path: "/move", Title: "Hosting region", Section: sectionSettings, File: "move", Requires: api.Do.ConsentToMove,
+		Guide:   "docs/customers/hosting-region.md",
 		APICall: api.Do.GetMove, Show: showMove, Actions: map[string]Action{
 			"consent": newFormAction(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
 			"cancel":  newButtonAction(api.Do.CancelMove, Result{Text: "The move was canceled."}),

@@ -9,6 +9,7 @@ import (
 var overviewPages = []Page{
 	{
 		Path:     "",
+		Guide:    "docs/customers/console.md",
 		Title:    "Overview",
 		Section:  sectionOverview,
 		File:     "overview",

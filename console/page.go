@@ -23,6 +23,7 @@ type Page struct {
 	Path     string    // relative to the root URL of the organization or region
 	Title    string    // English title, which is also the translation key
 	File     string    // template name; see ui.Console
+	Guide    ui.Guide  // the guide that the page links to; every page of an organization needs one. See also guidedData
 	Section  *section  // the menu entry that lists this page; nil for a detail page
 	Parent   string    // for a detail page, the path of the page that leads to it
 	Requires Operation // only callers who may run this operation can see the page
@@ -45,6 +46,23 @@ type Page struct {
 	// CallsExternalHost is true if any action contacts an identity provider or DNS. Such actions are rate limited per
 	// organization.
 	CallsExternalHost bool
+}
+
+// guidedData is the data of a page whose guide depends on what it shows.
+type guidedData interface {
+	pageGuide() ui.Guide // returns "" for the guide that the Page declares
+}
+
+// Guide returns the guide for a page that shows the given data. The region's pages have none, because nodes do not serve the
+// operator's manual.
+func (req *Request) Guide(page *Page, data any) ui.Guide {
+	if req.Organization.ID == "" {
+		return ""
+	}
+	if guided, ok := data.(guidedData); ok {
+		return cmp.Or(guided.pageGuide(), page.Guide)
+	}
+	return page.Guide
 }
 
 // Operation is the part of an API operation that pages need: its permission check and its endpoint.

@@ -17,6 +17,7 @@ import (
 var peoplePages = []Page{
 	{
 		Path: "/people", Title: "Users", Section: sectionUsers, File: "people", Requires: api.Do.ListUsers, Show: showPeople,
+		Guide:    "docs/customers/people.md",
 		Download: downloadUsers,
 		Actions: map[string]Action{
 			"invite":    withOwnerConfirmation(inviteUser),
@@ -32,7 +33,8 @@ var peoplePages = []Page{
 	},
 	{
 		Path: "/user-names", Title: "User names", Parent: "/people", File: "usernames", Requires: api.Do.RenameUsers,
-		Show: showRenamePreview, Actions: map[string]Action{
+		Guide: "docs/customers/people.md",
+		Show:  showRenamePreview, Actions: map[string]Action{
 			"rename": renameAllUsers,
 		},
 	},

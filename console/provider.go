@@ -5,6 +5,7 @@ import (
 
 	"domicile/internal/api"
 	"domicile/internal/idp"
+	"domicile/internal/ui"
 )
 
 // providerForIssuer returns the identity provider for an issuer URL. If the provider is not known, the issuer's host is
@@ -28,4 +29,26 @@ func providerForRegistration(r *api.Registration) *idp.Provider {
 		}
 	}
 	return found
+}
+
+// findSignInGuide returns the section of an identity provider's own guide that sets up sign-in, or "" for an unknown provider.
+func findSignInGuide(p *idp.Provider) ui.Guide { return findProviderGuide(p, "sign-in-"+p.Protocol) }
+
+// findProvisioningGuide is like findSignInGuide, for SCIM. It also returns "" for a provider that cannot provision users.
+func findProvisioningGuide(p *idp.Provider) ui.Guide {
+	switch {
+	case p.WithProtocol(idp.ProtocolOIDC).ID == "google":
+		return "docs/customers/idp/google.md#provision-users-through-a-catalog-application"
+	case p.Sync.Unavailable:
+		return ""
+	}
+	return findProviderGuide(p, "provisioning")
+}
+
+func findProviderGuide(p *idp.Provider, section string) ui.Guide {
+	if p.Other() {
+		return ""
+	}
+	product := strings.TrimSuffix(p.ID, "-"+p.Protocol) // Both protocols share a guide.
+	return ui.Guide(ui.GuidesDirectory + "/idp/" + product + ".md#" + section)
 }

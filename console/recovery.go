@@ -12,6 +12,7 @@ import (
 var recoveryPages = []Page{
 	{
 		Path: "/recovery", Title: "Restore from a backup", Section: sectionSettings, File: "recovery",
+		Guide:    "docs/customers/restore-access.md",
 		Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Action{
 			"recover": restoreOrganization, "preview": updateRecoveryPreview,
 		},

@@ -22,6 +22,7 @@ const (
 
 var replacePages = buildGuidedPages(Page{
 	Path: replacePath, Title: "Replace the identity provider", Parent: "/sign-in", File: "replace",
+	Guide:    "docs/customers/replace-provider.md",
 	Requires: api.Do.StartReplacement, APICall: api.Do.GetReplacement,
 	Tasks:   []string{"Replace the identity provider: move, migrate, migration, switch, change, Okta, Entra ID, leftovers"},
 	Actions: map[string]Action{"cancel": cancelReplacement, "finish": finishReplacement},
@@ -42,11 +43,13 @@ var replaceSteps = []setupStepDefinition{
 	}),
 	borrowStep("enable", func(d *setupStepDefinition) {
 		d.Title, d.Text = "Review and switch", "Your users sign in through the old identity provider until you enable the change."
+		d.Guide = "docs/customers/replace-provider.md#switch-sign-in"
 		d.Actions = map[string]setupAction{"submit": afterTest(submitConnectionRequest), "activate": afterTest(activateConnectionRequest)}
 	}),
 	{
 		ID: stepRevoke, Title: "Stop the old directory sync", File: "replace-revoke",
 		Text:     "Two identity providers would overwrite each other’s changes. Your users and groups stay as they are.",
+		Guide:    "docs/customers/replace-provider.md#hand-over-directory-sync",
 		Requires: api.Do.StartHandover, APICall: api.Do.ListScimTokens,
 		Applies: (*setupState).handsOverDirectory, Done: (*setupState).HasHandoverStarted, Load: loadOldCredentials,
 		Actions: map[string]setupAction{"revoke": stopOldSync},
@@ -61,6 +64,7 @@ var replaceSteps = []setupStepDefinition{
 	{
 		ID: stepGoogle, Title: "Connect Google Workspace", File: "replace-google",
 		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
+		Guide:    "docs/customers/replace-provider.md#other-kinds-of-directories",
 		Requires: api.Do.StartHandover, APICall: api.Do.GetGoogleSync,
 		Applies: (*setupState).handsOverToGoogle,
 		Done:    func(s *setupState) bool { return s.HasHandoverStarted() && s.hasGoogleStarted() },
@@ -68,6 +72,7 @@ var replaceSteps = []setupStepDefinition{
 	{
 		ID: stepLeftovers, Title: "Review the leftovers", File: "replace-leftovers",
 		Text:     "The new identity provider has not looked up or changed these, so it would never remove them. Nothing is removed unless you select it.",
+		Guide:    "docs/customers/replace-provider.md#review-the-leftovers",
 		Requires: api.Do.ListLeftovers,
 		Applies:  (*setupState).handsOverToSCIM, Load: loadLeftovers, Actions: leftoverActions,
 		Done: func(*setupState) bool { return false }, // Only the owner knows when, and then finishes the task.

@@ -12,7 +12,8 @@ import (
 var restorePages = []Page{
 	{
 		Path: "/restore", Title: "Restore", Section: sectionUsers, File: "restore", Requires: api.Do.ListDeletedUsers,
-		Show: showRestorePage, Actions: map[string]Action{
+		Guide: "docs/customers/restore-access.md",
+		Show:  showRestorePage, Actions: map[string]Action{
 			"restore": restoreUser, "restore-selected": restoreUsers.run,
 			"erase": eraseUser,
 		},
@@ -23,6 +24,7 @@ var restorePages = []Page{
 	},
 	{
 		Path: "/restore/:id", Title: "Lost access", Parent: "/restore", File: "loss", Requires: api.Do.GetLoss, Show: showLoss,
+		Guide: "docs/customers/restore-access.md",
 		Actions: map[string]Action{
 			"restore": requireSelection("users", restoreLoss), "restore-step": restoreLossStep,
 			"restore-all": withConfirmation(confirmRestoreAll, restoreLossForAllUsers),

@@ -26,7 +26,8 @@ func withSearchPage(organizationPages []Page, lists ...[]Page) []Page {
 	}
 	return append(all, Page{
 		Path: searchPath, Title: "Search", Parent: "", File: "search", Requires: anyCaller{},
-		Show: func(req *Request) (any, error) { return showSearch(req.withSharedView(), all, organizationPages) },
+		Guide: "docs/customers/README.md",
+		Show:  func(req *Request) (any, error) { return showSearch(req.withSharedView(), all, organizationPages) },
 	})
 }
 

@@ -11,7 +11,8 @@ import (
 var settingsPages = []Page{
 	{
 		Path: "/settings", Title: "Organization", Section: sectionSettings, File: "settings", Requires: api.Do.UpdateOrganization,
-		Show: showSettings, Actions: map[string]Action{
+		Guide: "docs/customers/console.md",
+		Show:  showSettings, Actions: map[string]Action{
 			"save": saveSettings,
 		},
 		Tasks: []string{"Add a break-glass account: emergency, outage, lockout"},

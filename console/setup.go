@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"domicile/internal/api"
+	"domicile/internal/ui"
 )
 
 // The guided setup stores no progress. It derives everything from the organization's state, so anyone can resume it in any
@@ -14,8 +15,9 @@ import (
 // additional connection.
 const setupPath = "/setup"
 
-var setupPages = buildGuidedPages(Page{Path: setupPath, Title: "Setup", File: "setup", Requires: api.Do.GetOrganization},
-	setupSteps, loadSetupFlow)
+var setupPages = buildGuidedPages(Page{
+	Path: setupPath, Title: "Setup", File: "setup", Requires: api.Do.GetOrganization, Guide: "docs/customers/connections.md#guided-setup",
+}, setupSteps, loadSetupFlow)
 
 // flowLoader returns the caller's view of a guided task. The current step is given by its ID, which may be empty.
 type flowLoader func(req *Request, steps []setupStepDefinition, current string, query url.Values) (*setupFlow, error)
@@ -35,7 +37,7 @@ func buildGuidedPages(list Page, steps []setupStepDefinition, load flowLoader) [
 	for _, step := range steps {
 		page := Page{
 			Path: list.Path + "/" + step.ID, Title: list.Title, Parent: list.Parent, File: step.File, Requires: step.Requires,
-			APICall: step.APICall, CallsExternalHost: step.CallsExternalHost, Actions: map[string]Action{},
+			Guide: step.Guide, APICall: step.APICall, CallsExternalHost: step.CallsExternalHost, Actions: map[string]Action{},
 			Show: func(req *Request) (any, error) {
 				flow, err := load(req, steps, step.ID, req.Query)
 				if err == nil && step.Load != nil {
@@ -130,6 +132,15 @@ func newSetupFlow(req *Request, state *setupState, steps []setupStepDefinition, 
 		}
 	}
 	return flow
+}
+
+// pageGuide returns the chosen identity provider's guide for a step that takes place at that provider.
+func (f *setupFlow) pageGuide() ui.Guide {
+	step := findFirstMatch(f.definitions, func(d setupStepDefinition) bool { return d.ID == f.Current.ID })
+	if step == nil || step.ProviderGuide == nil {
+		return ""
+	}
+	return step.ProviderGuide(f.Provider)
 }
 
 // reload returns the flow as it is after an action.

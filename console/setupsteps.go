@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"domicile/internal/api"
+	"domicile/internal/idp"
+	"domicile/internal/ui"
 )
 
 // setupStepDefinition declares one screen of the guided setup.
@@ -14,6 +16,10 @@ type setupStepDefinition struct {
 	// Protocol limits the step to identity providers with that protocol in internal/idp. It is empty for steps that all
 	// protocols share. A new protocol needs its own rows for the URLs and the credentials.
 	Protocol string
+
+	Guide ui.Guide // as in Page
+	// ProviderGuide returns the section of an identity provider's own guide that replaces Guide, or "" if there is none. It may be nil.
+	ProviderGuide func(*idp.Provider) ui.Guide
 
 	Requires, APICall Operation // as in Page
 	CallsExternalHost bool
@@ -30,31 +36,36 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: "provider", Title: "Choose your identity provider", File: "setup-provider",
 		Text:     "The next steps use the labels of your identity provider’s own screens.",
+		Guide:    "docs/customers/idp/README.md",
 		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnections,
 		Done: (*setupState).hasProvider, Load: loadProviderChoices,
 	},
 	{
 		ID: "urls", Title: "Copy our URLs", File: "setup-urls", Protocol: "oidc",
-		Text:     "Register an application at your identity provider, and paste these URLs into it.",
+		Text:  "Register an application at your identity provider, and paste these URLs into it.",
+		Guide: "docs/customers/idp/README.md#sign-in-with-openid-connect", ProviderGuide: findSignInGuide,
 		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.GetConnectionSetup,
 		Done: (*setupState).hasCopiedURLs, Load: loadSetupConnectionForm,
 	},
 	{
 		ID: "credentials", Title: "Enter the credentials", File: "setup-credentials", Protocol: "oidc",
-		Text:     "Copy these values from the application that you registered. We check them when you save.",
+		Text:  "Copy these values from the application that you registered. We check them when you save.",
+		Guide: "docs/customers/idp/README.md#sign-in-with-openid-connect", ProviderGuide: findSignInGuide,
 		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
 		Done: (*setupState).hasSavedForm, Load: loadSetupConnectionForm,
 		Actions: map[string]setupAction{"save": saveSetupCredentials},
 	},
 	{
 		ID: "saml-urls", Title: "Copy our URLs", File: "setup-urls", Protocol: "saml",
-		Text:     "Register an application at your identity provider, and paste these URLs into it.",
+		Text:  "Register an application at your identity provider, and paste these URLs into it.",
+		Guide: "docs/customers/saml.md", ProviderGuide: findSignInGuide,
 		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.GetSAMLSetup,
 		Done: (*setupState).hasCopiedURLs, Load: loadSetupConnectionForm,
 	},
 	{
 		ID: "saml-metadata", Title: "Enter the metadata", File: "setup-credentials", Protocol: "saml",
-		Text:     "The metadata tells us where your users sign in, and which certificates to trust. We check it when you save.",
+		Text:  "The metadata tells us where your users sign in, and which certificates to trust. We check it when you save.",
+		Guide: "docs/customers/saml.md", ProviderGuide: findSignInGuide,
 		Requires: api.Do.CreateConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
 		Done: (*setupState).hasSavedForm, Load: loadSetupConnectionForm,
 		Actions: map[string]setupAction{"save": saveSetupCredentials},
@@ -62,13 +73,15 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: "domain", Title: "Verify your domain", File: "setup-domain",
 		Text:     "A DNS record proves that the domain of your email addresses is yours.",
+		Guide:    "docs/customers/domains.md",
 		Requires: api.Do.VerifyDomain, APICall: api.Do.ListDomains, CallsExternalHost: true,
 		Done: (*setupState).areDomainsVerified, WaitsFor: (*setupState).waitForDomains, Load: loadSetupDomains,
 		Actions: map[string]setupAction{"claim": inSetup(claimDomain), "verify": verifySetupDomain},
 	},
 	{
 		ID: "test", Title: "Test sign-in", File: "setup-test",
-		Text:     "Sign in at your identity provider to check the connection. This does not sign you in here.",
+		Text:  "Sign in at your identity provider to check the connection. This does not sign you in here.",
+		Guide: "docs/customers/change-connection.md#test-a-connection", ProviderGuide: findSignInGuide,
 		Requires: api.Do.EditConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
 		Done:    (*setupState).isTested,
 		Actions: map[string]setupAction{"test": inSetup(testConnectionRequest)},
@@ -76,6 +89,7 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: "enable", Title: "Review and enable", File: "setup-enable",
 		Text:     "Nothing changes for your users until the connection is enabled.",
+		Guide:    "docs/customers/connections.md#guided-setup",
 		Requires: api.Do.SubmitConnectionRequest, APICall: api.Do.ListConnectionRequests, CallsExternalHost: true,
 		Done: (*setupState).IsEnabled, WaitsFor: (*setupState).waitForActivation,
 		Actions: map[string]setupAction{
@@ -84,7 +98,8 @@ var setupSteps = []setupStepDefinition{
 	},
 	{
 		ID: "token", Title: "Create the SCIM token", File: "setup-token",
-		Text:     "With this token, your identity provider creates, updates and deactivates your users.",
+		Text:  "With this token, your identity provider creates, updates and deactivates your users.",
+		Guide: "docs/customers/idp/README.md#get-the-scim-url-and-token", ProviderGuide: findProvisioningGuide,
 		Requires: api.Do.CreateScimToken, APICall: api.Do.ListScimTokens,
 		Applies: (*setupState).usesSCIM, Done: (*setupState).HasToken, WaitsFor: (*setupState).waitForSCIM,
 		Actions: map[string]setupAction{
@@ -93,7 +108,8 @@ var setupSteps = []setupStepDefinition{
 	},
 	{
 		ID: "first-user", Title: "Sync the first user", File: "setup-first-user",
-		Text:     "Assign a user to the application at your identity provider, and start provisioning.",
+		Text:  "Assign a user to the application at your identity provider, and start provisioning.",
+		Guide: "docs/customers/idp/README.md#get-the-scim-url-and-token", ProviderGuide: findProvisioningGuide,
 		Requires: api.Do.ListScimTokens,
 		Applies:  (*setupState).usesSCIM, Done: (*setupState).hasSynced, WaitsFor: (*setupState).waitForFirstUser,
 		Load: loadLastSyncFailure,
@@ -101,6 +117,7 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: stepGoogle, Title: "Connect Google Workspace", File: "setup-google",
 		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
+		Guide:    "docs/customers/google-sync.md#connect",
 		Requires: api.Do.UpdateGoogleSync, APICall: api.Do.GetGoogleSync, CallsExternalHost: true,
 		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).isGoogleConnected, WaitsFor: (*setupState).waitForSCIM,
 		Load: loadSetupGoogleSync,
@@ -111,6 +128,7 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: stepGooglePlan, Title: "Approve the first plan", File: "setup-google-plan",
 		Text:     "Select who is provisioned, and review what the first run will change.",
+		Guide:    "docs/customers/google-sync.md#connect",
 		Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
 		Applies: (*setupState).UsesGoogleSync, Done: (*setupState).hasGoogleStarted, WaitsFor: (*setupState).waitForGooglePlan,
 		Load: loadSetupGooglePlan, Actions: addGoogleRepairs(stepGooglePlan, map[string]setupAction{}),
@@ -118,6 +136,7 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: "groups", Title: "Map groups", File: "setup-groups",
 		Text:     "Your identity provider’s groups determine who is in which team, and who has which role.",
+		Guide:    "docs/customers/teams.md#map-groups-to-teams-and-roles",
 		Requires: api.Do.PutAccess, APICall: api.Do.GetAccess,
 		Applies: (*setupState).receivesGroups, Done: (*setupState).areGroupsMapped, WaitsFor: (*setupState).waitForGroups,
 		Load:    loadSetupGroups,
@@ -126,6 +145,7 @@ var setupSteps = []setupStepDefinition{
 	{
 		ID: "break-glass", Title: "Set up a break-glass account", File: "setup-break-glass",
 		Text:     "A break-glass account can sign in and repair single sign-on when your identity provider fails.",
+		Guide:    "docs/customers/passkeys.md#set-up",
 		Requires: api.Do.UpdateOrganization, APICall: api.Do.GetOrganization,
 		Done: (*setupState).hasBreakGlass, WaitsFor: (*setupState).waitForBreakGlass,
 		Actions: map[string]setupAction{"save": inSetup(saveBreakGlassAccounts), "mail-setup": inSetup(sendEnrollmentLink)},

@@ -15,6 +15,7 @@ import (
 var signInPages = []Page{
 	{
 		Path: "/sign-in", Title: "Single sign-on", Section: sectionSignIn, File: "sign-in", Requires: api.Do.ListConnections,
+		Guide:             "docs/customers/connections.md",
 		CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Action{
 			"replace-secret": replaceClientSecret,
 			"drop-secret":    dropPreviousSecret,
@@ -41,12 +42,14 @@ var signInPages = []Page{
 	},
 	{
 		Path: "/connect/:id", Title: "Connect an identity provider", Parent: "/sign-in", File: "connect",
+		Guide:    "docs/customers/connection-settings.md",
 		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnectPage, Actions: map[string]Action{
 			"create": createConnectionRequest,
 		},
 	},
 	{
 		Path: "/requests/:id", Title: "Connection request", Parent: "/sign-in", File: "request",
+		Guide:    "docs/customers/connections.md#guided-setup",
 		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Action{
 			"edit": editConnectionRequest, "check": refetchDiscoveryDocument, "test": testConnectionRequest,
 			"delete": deleteConnectionRequest,

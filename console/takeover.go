@@ -9,7 +9,8 @@ const takeoverPath = "/takeover"
 
 var takeoverPage = Page{
 	Path: takeoverPath, Title: "Takeover by directory sync", Parent: "/people", File: "takeover", Requires: api.Do.AllowTakeover,
-	Show: func(req *Request) (any, error) { return previewTakeover(req) },
+	Guide: "docs/customers/console.md#let-directory-sync-take-over-users",
+	Show:  func(req *Request) (any, error) { return previewTakeover(req) },
 	Actions: map[string]Action{
 		"allow": func(req *Request) (Result, error) {
 			_, err := runOp(req, api.Do.AllowTakeover, api.TakeoverConsent{})

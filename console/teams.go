@@ -12,12 +12,14 @@ import (
 var teamPages = []Page{
 	{
 		Path: "/teams", Title: "Teams", Section: sectionTeams, File: "teams", Requires: api.Do.ListTeams, Show: showTeams,
+		Guide: "docs/customers/teams.md",
 		Actions: map[string]Action{
 			"create": createTeam, "delete": withImpact(countUsersLosingAccess, deleteTeams.run),
 		},
 	},
 	{
 		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam,
+		Guide:   "docs/customers/teams.md#assign-teams-manually",
 		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Action{
 			"add":    leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user")),
 			"put":    leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user")),

@@ -118,7 +118,10 @@ func (t *TestSignInResult) setMissingDomain(req *Request, request *connectionReq
 
 // TestSignInPage shows the result of a test sign-in. The browser reaches it through a redirect from the identity
 // provider, so it is not in the menu.
-var TestSignInPage = Page{Title: "Sign-in test", File: "sign-in-trial", Requires: api.Do.EditConnectionRequest}
+var TestSignInPage = Page{
+	Title: "Sign-in test", File: "sign-in-trial", Requires: api.Do.EditConnectionRequest,
+	Guide: "docs/customers/change-connection.md#test-a-connection",
+}
 
 // Check is the outcome of one of the checks that a sign-in must pass.
 type Check struct {

@@ -13,6 +13,7 @@ import (
 
 var userPage = Page{
 	Path: "/people/:id", Title: "User", Parent: "/people", File: "person", Requires: api.Do.GetUser, Show: showPerson,
+	Guide: "docs/customers/people.md",
 	Actions: map[string]Action{
 		"save":       newFormAction(api.Do.UpdateUser, Result{Text: "The user was updated."}),
 		"activate":   newFormAction(api.Do.UpdateUser, Result{Text: "The user was activated."}),

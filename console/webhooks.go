@@ -12,6 +12,7 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 	return []Page{
 		{
 			Path:     "/events",
+			Guide:    "docs/customers/logs.md",
 			Title:    "Events",
 			Section:  sectionLogs,
 			File:     "events",
@@ -20,14 +21,16 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 		},
 		{
 			Path: "/webhooks", Title: "Webhooks", Section: sectionSettings, File: "webhooks", Requires: do.ListWebhooks,
-			Show: newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
+			Guide: "docs/customers/webhooks.md",
+			Show:  newWebhookListLoader(do.ListWebhooks), Actions: map[string]Action{
 				"create": newWebhookSecretAction(do.CreateWebhook),
 			},
 			Tasks: []string{"Send events to another system: webhook, notifications, integration"},
 		},
 		{
 			Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook,
-			Show: newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
+			Guide: "docs/customers/webhooks.md",
+			Show:  newWebhookLoader(do.GetWebhook), Actions: map[string]Action{
 				"save": chooseWebhookAction(do.GetWebhook,
 					newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
 					newFormAction(do.UpdateWebhook, Result{Text: "The log stream was updated."})),

@@ -1,6 +1,9 @@
 package ui
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 const (
 	// GuidesRoot is the URL path under which the customers' guides must be served with the region's brand.
@@ -30,4 +33,20 @@ func (b *Brand) HasGuides() bool { return b.guidesRoot != "" }
 func (b Brand) WithoutGuides() *Brand {
 	b.guidesRoot = ""
 	return &b
+}
+
+// guideLink matches the output of the template "guide-link". Other text cannot match, because templates escape the character <.
+var guideLink = regexp.MustCompile(`<a data-guide="([^"]*)"(.*?</a>)`)
+
+// resolveGuideLinks gives each link to a guide its URL, or removes the link if the guides are switched off. The templates cannot do
+// that, because most partials do not know the brand.
+func (b *Brand) resolveGuideLinks(page []byte) []byte {
+	return guideLink.ReplaceAllFunc(page, func(link []byte) []byte {
+		parts := guideLink.FindSubmatch(link)
+		address := b.GuideURL(Guide(parts[1])) // The template has escaped the guide.
+		if address == "" {
+			return nil
+		}
+		return append([]byte(`<a href="`+address+`"`), parts[2]...)
+	})
 }

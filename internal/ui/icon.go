@@ -8,6 +8,7 @@ import (
 // icons holds the path of each icon. Icons are outlines on a grid of 16 by 16.
 var icons = map[string]string{
 	"alert":    "M8 3.5V9M8 12.4v.1",
+	"book":     "M8 4.2C6.6 3 4.4 2.7 1.8 3v9.5c2.6-.3 4.8 0 6.2 1.2 1.4-1.2 3.6-1.5 6.2-1.2V3C11.6 2.7 9.4 3 8 4.2v9.5",
 	"building": "M3 14V2.5h7V14M10 6.5h3V14M1.5 14h13M5.5 5.5h2M5.5 8.5h2",
 	"check":    "m3.5 8.5 3 3 6-7",
 	"clock":    "M8 2a6 6 0 1 0 0 12A6 6 0 0 0 8 2M8 5v3l2 1.5",

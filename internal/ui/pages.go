@@ -138,8 +138,8 @@ func (p *Pages) Render(w io.Writer, l *Language, page Page) error {
 		if err := tmpl().ExecuteTemplate(body, "content", page); err != nil {
 			return fmt.Errorf("render %s: %w", file, err)
 		}
-		// The template has already escaped the body.
-		console.Content = template.HTML(console.populateForms(l, console.removeForbiddenLinks(body.Bytes())))
+		content := console.EffectiveBrand().resolveGuideLinks(console.removeForbiddenLinks(body.Bytes()))
+		console.Content = template.HTML(console.populateForms(l, content)) // The template has already escaped the body.
 		page = console
 		body.Reset()
 	}

@@ -90,6 +90,7 @@ type Message struct {
 	Account          string // the account that was refused, if known
 	BreakGlassURL    string // if set, the page links to the sign-in for root users and break-glass accounts
 	Advice           string // suggested next step, if any
+	Guide            Guide  // the guide for the user's administrator, if any
 	Reference        string // reference code to give to an administrator, if any
 	Action           string // button label; empty for no button
 	RetryConnection  string // if set, the button retries the sign-in with this connection ID instead of opening Link
