@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"domicile/fsm/directory"
+	"domicile/internal/ui"
 )
 
 // urgency orders the items that need attention. The most urgent comes first.
@@ -24,6 +25,7 @@ type attentionItem struct {
 	Urgency    urgency
 	Text       string
 	Detail     string
+	Guide      ui.Guide // the section that says what to do; empty for the operator
 	Commands   []attentionCommand
 	Action     string // label of the link to URL
 	URL        string
@@ -52,8 +54,15 @@ type attentionList struct {
 	items []*attentionItem
 }
 
-// add adds an item with an English text, and returns it so that the caller can complete it.
-func (l *attentionList) add(u urgency, text string, args ...any) *attentionItem {
+// add adds an organization's item with an English text, and returns it so that the caller can complete it.
+func (l *attentionList) add(u urgency, guide ui.Guide, text string, args ...any) *attentionItem {
+	item := l.addForOperator(u, text, args...)
+	item.Guide = guide
+	return item
+}
+
+// addForOperator is like add, for the region's overview. The item has no guide, because nodes do not serve the operator's manual.
+func (l *attentionList) addForOperator(u urgency, text string, args ...any) *attentionItem {
 	item := &attentionItem{Urgency: u, Text: l.req.Language.Text(text, args...)}
 	l.items = append(l.items, item)
 	return item

@@ -93,6 +93,7 @@ func lacksGoogleNames(found api.GoogleFinding) bool {
 
 func (d *googleSyncData) describeFinding(req *Request, found api.GoogleFinding) googleFinding {
 	f := googleFinding{googleFindingText: googleFindingTexts[found.Kind], Kind: found.Kind, Count: found.Count}
+	f.Guide = cmp.Or(f.Guide, "docs/customers/google-findings.md#findings")
 	if f.Link != "" {
 		f.LinkURL = req.URL(f.LinkPath)
 	}

@@ -204,22 +204,27 @@ func findGoogleObstacles(req *Request, source *directorySyncData, gaps planGaps)
 	l, syncURL := &attentionList{req: req}, req.URL("/directory-sync")
 	switch {
 	case gaps.SCIM:
-		runs = l.add(warning, "Your plan does not include directory sync, so users are not added or removed.")
+		runs = l.add(warning, "docs/customers/README.md#the-service-operator",
+			"Your plan does not include directory sync, so users are not added or removed.")
 		runs.Detail = req.Language.Text("Ask the service operator to change the plan.")
 		return runs, runs
 	case source.SCIM != "active":
-		runs = l.add(warning, "Directory sync must be enabled first.").link("Open directory sync", syncURL)
+		runs = l.add(warning, "docs/customers/directory-sync.md#enable-directory-sync", "Directory sync must be enabled first.").
+			link("Open directory sync", syncURL)
 		return runs, runs
 	case source.SCIMPaused:
-		runs = l.add(warning, "Directory sync is paused. Users will not be added or removed until you resume it.").
+		runs = l.add(warning, "docs/customers/directory-sync.md#pause-directory-sync",
+			"Directory sync is paused. Users will not be added or removed until you resume it.").
 			link("Open directory sync", syncURL)
 	}
 	switch {
 	case !source.GoogleSignIn.Enabled:
-		consent = l.add(warning, "Single sign-on with Google through OpenID Connect must be enabled first. The sync uses its OAuth client.").
+		consent = l.add(warning, "docs/customers/google-sync.md#connect",
+			"Single sign-on with Google through OpenID Connect must be enabled first. The sync uses its OAuth client.").
 			link("Single sign-on", req.URL("/sign-in"))
 	case len(source.Tokens)+len(source.Clients) > 0:
-		consent = l.add(warning, "An organization has only one directory source. Revoke its SCIM tokens and delete its OAuth clients first.").
+		consent = l.add(warning, "docs/customers/google-sync.md#connect",
+			"An organization has only one directory source. Revoke its SCIM tokens and delete its OAuth clients first.").
 			link("Open directory sync", syncURL)
 	}
 	return consent, runs
@@ -303,6 +308,7 @@ func (l *attentionList) checkGoogleSync(health *api.Health) {
 		if problem == directory.GoogleConsentExpires.String() {
 			level = warning
 		}
-		l.add(level, text.Text).link(text.Action, l.req.URL(googleSyncPath)).Detail = l.req.Language.Text(text.Detail)
+		l.add(level, "docs/customers/google-sync.md#problems", text.Text).
+			link(text.Action, l.req.URL(googleSyncPath)).Detail = l.req.Language.Text(text.Detail)
 	}
 }

@@ -1,5 +1,7 @@
 package console
 
+import "domicile/internal/ui"
+
 // The tables in this file are keyed by the names in api.GoogleSync.
 
 var googleProblemTexts = map[string]struct{ Text, Detail, Action string }{
@@ -104,8 +106,9 @@ var googleChanges = map[string]googleChange{
 // googleFindingText says what a finding means, and what an owner can do about it.
 type googleFindingText struct {
 	Title, Advice  string
-	Tone           string // class of the chip with the count
-	Link, LinkPath string // a page that helps with all rows
+	Tone           string   // class of the chip with the count
+	Guide          ui.Guide // a section that says more than the table of all findings, if there is one
+	Link, LinkPath string   // a page that helps with all rows
 	IsAboutGroups  bool
 	IsPartOfPlan   bool // the finding says what an approval does, so its rows have no repair
 	NeedsAccount   bool // a row says too little without the address of its Google account
@@ -138,10 +141,12 @@ var googleFindingTexts = map[string]googleFindingText{
 	},
 	"conflict": {
 		Title: "Accounts that may belong to an existing user", Tone: "warn", NeedsAccount: true,
+		Guide:  "docs/customers/google-findings.md#questions",
 		Advice: "A user has the address or ID of a Google account, but nothing proves that it is theirs, so the sync leaves the account as it is. Answer the question. If there is none, give the user another address, or deactivate or delete them.",
 	},
 	"kept_out": {
 		Title: "Removed here, but active at Google", NeedsAccount: true,
+		Guide:  "docs/customers/google-findings.md#accounts-that-are-kept-out",
 		Advice: "The sync does not bring back a user who was deactivated, deleted or erased here. If you readmit the account, the user comes back with the next run, and may get their former roles. We may first ask you whether it is the same person.",
 	},
 	"unknown_to_google": {
@@ -158,6 +163,7 @@ var googleFindingTexts = map[string]googleFindingText{
 	},
 	"unreadable_group": {
 		Title: "Groups that could not be read", Tone: "warn", IsAboutGroups: true,
+		Guide:  "docs/customers/google-sync.md#when-google-responds-with-an-error",
 		Advice: "They keep their members. While one of them is selected, no one is deactivated for leaving the selection. If this lasts, check the administrator’s role at Google, or deselect them and approve any removals that wait.",
 	},
 	"deleted_group": {

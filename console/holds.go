@@ -281,7 +281,8 @@ func (l *attentionList) checkHolds() error {
 	holds, err := runOp(l.req, api.Do.ListHolds, api.HoldQuery{Paging: api.Paging{PageSize: 1}})
 	listURL := l.req.URL(holdsPath)
 	if holds.Full {
-		l.add(urgent, "The limit of held sign-ins is reached. Further doubtful sign-ins are rejected, and you are not asked about them.").
+		l.add(urgent, "docs/customers/held-sign-ins.md#answer-many-at-once",
+			"The limit of held sign-ins is reached. Further doubtful sign-ins are rejected, and you are not asked about them.").
 			link("Review the sign-ins", listURL)
 	}
 	if holds.Total == 0 {
@@ -292,7 +293,11 @@ func (l *attentionList) checkHolds() error {
 	if len(holds.Count) == 1 && first.IsFromGoogleSync() {
 		text, reviewAll, reviewOne = "%d Google accounts wait for your answer.", "Compare and answer", "Compare and answer"
 	}
-	item := l.add(warning, text, holds.Total).link(reviewAll, listURL)
+	guide := ui.Guide("docs/customers/held-sign-ins.md")
+	if len(holds.Count) == 1 { // All questions have the same cause.
+		guide = first.Guide()
+	}
+	item := l.add(warning, guide, text, holds.Total).link(reviewAll, listURL)
 	if holds.Total == 1 {
 		item.link(reviewOne, first.URL).Detail = first.Label() + " · " + l.req.Language.Text(first.Why().Title)
 	}

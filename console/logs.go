@@ -12,6 +12,7 @@ import (
 
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/internal/ui"
 	"domicile/oidc"
 )
 
@@ -153,6 +154,14 @@ func showSyncLog(req *Request) (any, error) {
 	return page, err
 }
 
+// Guide returns the section about the entry's error, or "" if the request succeeded.
+func (r syncLogRow) Guide() ui.Guide {
+	if r.Outcome != "failed" {
+		return ""
+	}
+	return findSyncErrorGuide(&r.SyncRow)
+}
+
 // syncRowData is the data for the page of a single sync log entry.
 type syncRowData struct {
 	syncLogRow
@@ -291,6 +300,9 @@ func (req *Request) addQuestions(rows []signInRow, holds []holdView) {
 		}
 	}
 }
+
+// Guide returns the section about the entry's reason, or "" if the sign-in succeeded.
+func (r signInRow) Guide() ui.Guide { return findRefusalGuide(r.Exact) }
 
 // EvidenceText says in English why the sign-in linked the account, or returns "" if it did not.
 func (r signInRow) EvidenceText() string { return evidenceTexts[r.Evidence] }

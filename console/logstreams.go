@@ -51,16 +51,17 @@ func chooseWebhookAction(get api.Operation[api.None, api.Webhook], forWebhook, f
 
 // checkLogStream adds a stream that is failing, or has lost entries.
 func (l *attentionList) checkLogStream(stream *api.Webhook, isFailing bool) {
-	add := func(text string) *attentionItem {
-		item := l.add(warning, text).link("View the log stream", l.req.URL("/webhooks/"+stream.ID))
+	add := func(guide ui.Guide, text string) *attentionItem {
+		item := l.add(warning, guide, text).link("View the log stream", l.req.URL("/webhooks/"+stream.ID))
 		item.Detail = stream.Name
 		return item
 	}
 	if isFailing {
-		add("A log stream is failing.")
+		add("docs/customers/siem.md#when-the-siem-fails", "A log stream is failing.")
 	}
 	if stream.Pruned != nil {
-		add("A log stream has lost entries.").DismissKey = l.req.dismissKey("pruned " + stream.ID + " " + stream.Pruned.Last.String())
+		add("docs/customers/siem-entries.md#gaps", "A log stream has lost entries.").
+			DismissKey = l.req.dismissKey("pruned " + stream.ID + " " + stream.Pruned.Last.String())
 	}
 }
 

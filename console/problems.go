@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -56,7 +57,8 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 	isComplete = organization != nil
 	l := &attentionList{req: req}
 	if !api.Do.ListConnections.Allows(req.Caller) && len(health.FailingConnections) > 0 {
-		l.add(warning, "Recent sign-ins have failed.").link("View the log", req.URL("/sign-ins?outcome=refused"))
+		l.add(warning, "docs/customers/refusals.md", "Recent sign-ins have failed.").
+			link("View the log", req.URL("/sign-ins?outcome=refused"))
 	}
 	l.checkPlan(facts.gaps, organization, connections)
 	for i := range connections {
@@ -95,11 +97,13 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 func (l *attentionList) checkPlan(gaps planGaps, organization *api.Organization, connections []connectionDetails) {
 	advice := l.req.Language.Text("Ask the service operator to change the plan.")
 	if gaps.SignIn && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
-		l.add(urgent, "Your plan does not include single sign-on, so no one can sign in through your identity provider.").
+		l.add(urgent, "docs/customers/refusal-reasons.md#plan",
+			"Your plan does not include single sign-on, so no one can sign in through your identity provider.").
 			link("Review the connection", l.req.URL("/sign-in")).Detail = advice
 	}
 	if gaps.SCIM && organization.SCIM == "active" {
-		item := l.add(urgent, "Your plan does not include directory sync, so users are not added or removed.")
+		item := l.add(urgent, "docs/customers/README.md#the-service-operator",
+			"Your plan does not include directory sync, so users are not added or removed.")
 		item.link("Open directory sync", l.req.URL("/directory-sync")).Detail = advice
 		item.DismissKey = l.req.dismissKey("plan " + organization.Modified.String()) // an owner cannot turn directory sync off
 	}
@@ -110,32 +114,38 @@ func (l *attentionList) checkConnection(c *connectionDetails, failing []api.Fail
 	i := slices.IndexFunc(failing, func(f api.FailingConnection) bool { return f.ID == c.ID })
 	switch {
 	case c.AlgorithmOffered != "":
-		l.add(urgent, "Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.").
+		l.add(urgent, "docs/customers/refusal-reasons.md#token_algorithm_changed",
+			"Your identity provider has changed its signing algorithm. Sign-ins will be refused until you accept the new algorithm.").
 			link("Review the connection", pageURL)
 	case i >= 0 && !c.ClientRefused && l.mayBeOneVisitor(c):
-		item := l.add(warning, "Several sign-ins through %s failed, all from one IP address. Test the connection.", c.Name)
+		item := l.add(warning, findRefusalGuide(failing[i].Reason),
+			"Several sign-ins through %s failed, all from one IP address. Test the connection.", c.Name)
 		item.link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
 		item.DismissKey = l.req.dismissKey("refusals " + c.ID + " " + failing[i].At.String())
 	case i >= 0:
-		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
-			Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
+		l.add(urgent, findRefusalGuide(failing[i].Reason), "Sign-ins through %s are failing.", c.Name).
+			link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusalWithLegacy(failing[i].Reason, c.Legacy))
 	case c.Enabled && c.ClientRefused:
-		l.add(urgent, "Sign-ins through %s are failing.", c.Name).link("Review the connection", pageURL).
-			Detail = l.req.Language.Text(explainRefusal("client_secret_refused"))
+		l.add(urgent, "docs/customers/refusal-reasons.md#client_secret_refused", "Sign-ins through %s are failing.", c.Name).
+			link("Review the connection", pageURL).Detail = l.req.Language.Text(explainRefusal("client_secret_refused"))
 	case c.Unused() && c.Tested == nil:
-		l.add(reminder, "No one has signed in through %s yet. Test the connection.", c.Name).
+		l.add(reminder, "docs/customers/change-connection.md#test-a-connection",
+			"No one has signed in through %s yet. Test the connection.", c.Name).
 			link("Review the connection", pageURL).DismissKey = l.req.dismissKey("unused " + c.ID)
 	}
 	switch {
 	case !c.Enabled || !c.SecretExpiresSoon():
 	case time.Now().After(*c.SecretExpires):
-		l.add(urgent, "The client secret of %s has expired.", c.Name).link("Replace the secret", pageURL)
+		l.add(urgent, "docs/customers/renew-credentials.md#rotate-the-client-secret", "The client secret of %s has expired.", c.Name).
+			link("Replace the secret", pageURL)
 	default:
-		l.add(warning, "Your identity provider’s client secret expires soon. Replace it before it expires, or no one will be able to sign in.").
+		l.add(warning, "docs/customers/renew-credentials.md#rotate-the-client-secret",
+			"Your identity provider’s client secret expires soon. Replace it before it expires, or no one will be able to sign in.").
 			link("Replace the secret", pageURL)
 	}
 	if c.Refused {
-		l.add(warning, "%s rejected the new client secret. Enter the correct secret before the old one expires.", c.Name).
+		l.add(warning, "docs/customers/renew-credentials.md#rotate-the-client-secret",
+			"%s rejected the new client secret. Enter the correct secret before the old one expires.", c.Name).
 			link("Replace the secret", pageURL)
 	}
 }
@@ -178,7 +188,8 @@ func (l *attentionList) checkCertificates(c *connectionDetails) {
 	if c.RefusesAllCertificates() {
 		severity = urgent
 	}
-	l.add(severity, text, c.Name, l.formatDate(*c.CertificatesExpire())).
+	l.add(severity, "docs/customers/renew-credentials.md#renew-the-identity-providers-certificate",
+		text, c.Name, l.formatDate(*c.CertificatesExpire())).
 		link("Update the certificates", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.CertificateAdvice())
 }
 
@@ -188,7 +199,8 @@ func (l *attentionList) checkGroupClaim(c *connectionDetails) {
 	if !c.Enabled || c.GroupProblem == nil {
 		return
 	}
-	item := l.add(warning, "The groups of a sign-in through %s could not be applied on %s.", c.Name,
+	item := l.add(warning, "docs/customers/sign-in-groups.md#what-a-sign-in-changes",
+		"The groups of a sign-in through %s could not be applied on %s.", c.Name,
 		l.formatDate(c.GroupProblem.At))
 	item.link("Review the connection", l.req.URL("/sign-in")).Detail = l.req.Language.Text(c.GroupAdvice())
 	item.DismissKey = l.req.dismissKey("groups " + c.ID + " " + c.GroupProblem.At.String())
@@ -199,11 +211,13 @@ func (l *attentionList) checkGroupClaim(c *connectionDetails) {
 func (l *attentionList) checkSync(organization *api.Organization, health *api.Health) {
 	req, logURL := l.req, l.req.URL("/sync-log?outcome=failed")
 	if organization != nil && organization.SCIMPaused {
-		l.add(warning, "Directory sync is paused. Users will not be added or removed until you resume it.").
+		l.add(warning, "docs/customers/directory-sync.md#pause-directory-sync",
+			"Directory sync is paused. Users will not be added or removed until you resume it.").
 			link("Open directory sync", req.URL("/directory-sync"))
 	}
 	if health.SyncFailing {
-		item := l.add(urgent, "Directory sync is failing: the latest requests were all rejected.").link("View the log", logURL)
+		item := l.add(urgent, "docs/customers/sync-errors.md#requests-fail",
+			"Directory sync is failing: the latest requests were all rejected.").link("View the log", logURL)
 		if len(health.SyncFailures) > 0 {
 			item.Detail = explainSyncFailure(req, &health.SyncFailures[0])
 		}
@@ -222,14 +236,15 @@ func (l *attentionList) checkSync(organization *api.Organization, health *api.He
 		var item *attentionItem
 		switch {
 		case i == maxSyncItems:
-			l.add(warning, "%d more sync requests failed.", len(leavers)+len(others)-i).link("View the log", logURL)
+			l.add(warning, "docs/customers/logs.md#fix-a-failed-sync-request", "%d more sync requests failed.", len(leavers)+len(others)-i).
+				link("View the log", logURL)
 			return
 		case i < len(leavers):
-			item = l.add(urgent, "%s still has access: the request to deactivate this user failed.", row.Name)
+			item = l.add(urgent, findSyncErrorGuide(&row), "%s still has access: the request to deactivate this user failed.", row.Name)
 		case row.Name != "":
-			item = l.add(warning, "%s could not be synced.", row.Name)
+			item = l.add(warning, findSyncErrorGuide(&row), "%s could not be synced.", row.Name)
 		default:
-			item = l.add(warning, "A sync request failed.")
+			item = l.add(warning, findSyncErrorGuide(&row), "A sync request failed.")
 		}
 		item.link("View the request", req.URL("/sync-log/"+row.ID))
 		item.Detail, item.DismissKey = explainSyncFailure(req, &row), syncDismissKey(req, &row)
@@ -239,6 +254,14 @@ func (l *attentionList) checkSync(organization *api.Organization, health *api.He
 // syncDismissKey is the same for all retries of a request, so that a retry does not bring back a dismissed item.
 func syncDismissKey(req *Request, row *api.SyncRow) string {
 	return req.dismissKey("sync " + row.ResourceID + "\n" + row.Name + "\n" + row.Detail)
+}
+
+// findSyncErrorGuide returns the section about the error of a failed request.
+func findSyncErrorGuide(row *api.SyncRow) ui.Guide {
+	if row.Status == http.StatusForbidden { // The plan rejects every request, whichever user it is about.
+		return "docs/customers/sync-errors.md#the-idp-cannot-connect"
+	}
+	return "docs/customers/sync-errors.md#a-request-for-one-user-or-group-fails"
 }
 
 func explainSyncFailure(req *Request, row *api.SyncRow) string {
@@ -265,7 +288,8 @@ func (l *attentionList) checkLockout(organization *api.Organization) error {
 	if len(organization.BreakGlass) > 0 {
 		text = "The break-glass account is not set up yet. If your identity provider fails, no one will be able to sign in."
 	}
-	l.add(warning, text).link("Set up a break-glass account", breakGlassURL(l.req, organization.BreakGlass))
+	l.add(warning, "docs/customers/passkeys.md#set-up", text).
+		link("Set up a break-glass account", breakGlassURL(l.req, organization.BreakGlass))
 	return nil
 }
 
@@ -286,11 +310,12 @@ func (l *attentionList) checkDomains() error {
 	for _, d := range domains {
 		switch {
 		case d.State == "lost" && !d.Belongs:
-			l.add(urgent, "The domain %s is no longer verified. Its new users cannot use single sign-on.", d.Name).
+			l.add(urgent, "docs/customers/domains.md",
+				"The domain %s is no longer verified. Its new users cannot use single sign-on.", d.Name).
 				link("Review the domain", l.req.URL("/domains"))
 		case d.State == "verified" && d.MissingSince != nil:
-			l.add(warning, "The DNS record of %s is missing.", d.Name).link("Review the domain", l.req.URL("/domains")).
-				Detail = l.req.Language.Text("Restore it, or you will lose the domain after a week.")
+			l.add(warning, "docs/customers/domains.md", "The DNS record of %s is missing.", d.Name).
+				link("Review the domain", l.req.URL("/domains")).Detail = l.req.Language.Text("Restore it, or you will lose the domain after a week.")
 		}
 	}
 	return err
@@ -301,7 +326,8 @@ func (l *attentionList) checkSCIMTokens() error {
 	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
 	for _, token := range tokens.Tokens {
 		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
-			l.add(warning, "The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
+			l.add(warning, "docs/customers/directory-sync.md#rotate-a-token-or-secret",
+				"The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
 				link("Open directory sync", l.req.URL("/directory-sync")).DismissKey = l.req.dismissKey("token " + token.ID)
 		}
 	}
@@ -320,10 +346,11 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 		switch advice, pageURL := adviseOnSecrets(client), l.req.URL("/directory-sync"); {
 		case advice == nil || slices.ContainsFunc(health.RejectedCredentials, isRejected):
 		case advice.IsUrgent:
-			l.add(urgent, advice.Text, client.Name).link(advice.Action, pageURL).
-				Detail = l.req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
+			l.add(urgent, "docs/customers/directory-sync.md#rotate-a-token-or-secret", advice.Text, client.Name).
+				link(advice.Action, pageURL).Detail = l.req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.")
 		default:
-			l.add(warning, advice.Text, client.Name).link(advice.Action, pageURL)
+			l.add(warning, "docs/customers/directory-sync.md#rotate-a-token-or-secret", advice.Text, client.Name).
+				link(advice.Action, pageURL)
 		}
 	}
 	return err
@@ -344,7 +371,8 @@ func (l *attentionList) checkLosses() error {
 		default:
 			continue
 		}
-		item := l.add(level, "%d users lost access on %s. If this was a mistake, you can restore it.", loss.People, l.formatDate(loss.Started))
+		item := l.add(level, "docs/customers/restore-access.md",
+			"%d users lost access on %s. If this was a mistake, you can restore it.", loss.People, l.formatDate(loss.Started))
 		item.link("Review the change", l.req.URL("/restore/"+loss.ID))
 		item.Detail, item.DismissKey = nameLoss(l.req, loss), l.req.dismissKey(occurrence+loss.ID)
 	}
@@ -358,8 +386,8 @@ func (l *attentionList) checkWebhooks() error {
 		if webhook.Format != "" {
 			l.checkLogStream(&webhook, isFailing)
 		} else if isFailing {
-			l.add(warning, "A webhook is failing.").link("View the webhook", l.req.URL("/webhooks/"+webhook.ID)).
-				Detail = webhook.Name
+			l.add(warning, "docs/customers/webhooks.md#when-a-webhook-fails", "A webhook is failing.").
+				link("View the webhook", l.req.URL("/webhooks/"+webhook.ID)).Detail = webhook.Name
 		}
 	}
 	return err
@@ -381,13 +409,14 @@ func (l *attentionList) checkMove() error {
 	key := l.req.dismissKey("move " + move.Modified.String())
 	switch {
 	case move.State == "requested":
-		l.add(warning, "A move to %s is waiting for an owner’s consent.", move.Other.Name).link("Review the move", pageURL)
+		l.add(warning, "docs/customers/hosting-region.md", "A move to %s is waiting for an owner’s consent.", move.Other.Name).
+			link("Review the move", pageURL)
 	case tasks == 0:
 	case move.State != "arrived":
-		l.add(warning, "You have %d tasks to do before the move to %s.", tasks, move.Other.Name).
+		l.add(warning, "docs/customers/hosting-region.md", "You have %d tasks to do before the move to %s.", tasks, move.Other.Name).
 			link("View the tasks", pageURL).DismissKey = key
 	case time.Since(*move.Modified) < moveTaskPeriod:
-		l.add(warning, "You have %d tasks to do after the move from %s.", tasks, move.Other.Name).
+		l.add(warning, "docs/customers/hosting-region.md", "You have %d tasks to do after the move from %s.", tasks, move.Other.Name).
 			link("View the tasks", pageURL).DismissKey = key
 	}
 	return nil
@@ -399,10 +428,12 @@ func (l *attentionList) checkConnectionRequests() error {
 	for _, r := range requests {
 		switch pageURL := l.req.URL("/requests/" + r.ID); r.State {
 		case "changes_requested":
-			l.add(reminder, "The operator has asked for changes to your request for %s.", r.Name).
+			l.add(reminder, "docs/customers/connections.md#guided-setup",
+				"The operator has asked for changes to your request for %s.", r.Name).
 				link("View the request", pageURL)
 		case "approved":
-			l.add(reminder, "Your request for %s was approved. Enable the connection.", r.Name).link("View the request", pageURL)
+			l.add(reminder, "docs/customers/connections.md#guided-setup",
+				"Your request for %s was approved. Enable the connection.", r.Name).link("View the request", pageURL)
 		}
 	}
 	return err

@@ -1,5 +1,10 @@
 package console
 
+import (
+	"domicile/internal/ui"
+	"domicile/oidc"
+)
+
 // checkScope says which sign-ins must pass a check.
 type checkScope int
 
@@ -32,6 +37,7 @@ var signInChecks = []struct {
 		"connection_changed":    "The connection was changed during the sign-in.",
 		"plan":                  "Your plan does not include single sign-on.",
 		"no_connection":         "No active connection was found for this sign-in.",
+		"request_malformed":     "The request was incomplete or invalid. If this happens again, check that the application at your identity provider uses the authorization code flow.",
 		"no_cookies":            "The browser does not accept cookies.",
 		"provider_expired":      tookTooLong, "transaction_missing": tookTooLong, "transaction_invalid": tookTooLong,
 		"transaction_expired": tookTooLong, "replayed": tookTooLong,
@@ -132,6 +138,8 @@ const (
 	notVerified  = "The response from your identity provider could not be verified. Check the token settings at your identity provider."
 	wrongCode    = "The code was incorrect."
 	wrongPasskey = "The passkey was not accepted."
+
+	unexplainedRefusal = "The request was rejected. The entry’s reason code says why."
 )
 
 // explainRefusal returns a human-readable explanation for a sign-in refusal code.
@@ -141,5 +149,19 @@ func explainRefusal(reason string) string {
 			return explanation
 		}
 	}
-	return "An internal error occurred. The service operator can use the reference to look up the details."
+	switch oidc.Reason(reason) { // These can occur at any check.
+	case oidc.ReasonUnavailable:
+		return "The service was temporarily unavailable. Have the user try again."
+	case oidc.ReasonInternal:
+		return "An internal error occurred. The service operator can use the reference to look up the details."
+	}
+	return unexplainedRefusal
+}
+
+// findRefusalGuide returns the section about a sign-in refusal code, or "" if the code is empty. Every code has a heading.
+func findRefusalGuide(reason string) ui.Guide {
+	if reason == "" {
+		return ""
+	}
+	return ui.Guide("docs/customers/refusal-reasons.md#" + reason)
 }

@@ -27,7 +27,7 @@ func TestChecks_adviseOnEverySAMLReason(t *testing.T) {
 	for _, reason := range reasons {
 		checks := TestSignInResult{Reason: reason, Settings: settings}.Checks()
 		failed := checks[slices.IndexFunc(checks, func(c Check) bool { return c.State == "bad" })]
-		if failed.Advice == explainRefusal("internal") || strings.HasPrefix(failed.Name, "The account matches") {
+		if failed.Advice == unexplainedRefusal || strings.HasPrefix(failed.Name, "The account matches") {
 			t.Errorf("%s: got %+v", reason, failed)
 		}
 	}

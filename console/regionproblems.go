@@ -28,28 +28,28 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 	})
 	for _, o := range named[:min(len(named), maxFailingShown)] {
 		if o.SignInFailing {
-			l.add(warning, "Sign-ins of %s are failing.", o.Name).link("View the log", RootURL(o.Slug)+"/sign-ins?outcome=refused")
+			l.addForOperator(warning, "Sign-ins of %s are failing.", o.Name).link("View the log", RootURL(o.Slug)+"/sign-ins?outcome=refused")
 		}
 		switch pageURL := RootURL(o.Slug) + "/directory-sync"; {
 		case o.GoogleProblem:
-			l.add(urgent, "The Google Workspace sync of %s needs attention: users who leave may keep their access.", o.Name).
+			l.addForOperator(urgent, "The Google Workspace sync of %s needs attention: users who leave may keep their access.", o.Name).
 				link("Open the sync", RootURL(o.Slug)+googleSyncPath)
 		case o.CredentialRejected:
-			l.add(urgent, "Directory sync of %s has stopped: requests use a credential that no longer works.", o.Name).
+			l.addForOperator(urgent, "Directory sync of %s has stopped: requests use a credential that no longer works.", o.Name).
 				link("Open directory sync", pageURL)
 		case o.SyncStopped:
-			l.add(warning, "Directory sync of %s has stopped: no request has arrived for three days.", o.Name).
+			l.addForOperator(warning, "Directory sync of %s has stopped: no request has arrived for three days.", o.Name).
 				link("Open directory sync", pageURL)
 		case o.SyncFailing:
-			l.add(warning, "Directory sync of %s is failing.", o.Name).
+			l.addForOperator(warning, "Directory sync of %s is failing.", o.Name).
 				link("View the log", RootURL(o.Slug)+"/sync-log?outcome=failed")
 		}
 	}
 	if len(named) > maxFailingShown {
-		l.add(warning, "More organizations have failures.").link("View all", req.URL("/failing"))
+		l.addForOperator(warning, "More organizations have failures.").link("View all", req.URL("/failing"))
 	}
 	if data.PendingReviews > 0 {
-		l.add(reminder, "%d requests are waiting for your review.", data.PendingReviews).link("Review", req.URL("/reviews"))
+		l.addForOperator(reminder, "%d requests are waiting for your review.", data.PendingReviews).link("Review", req.URL("/reviews"))
 	}
 	return l.sorted(), nil
 }
@@ -61,7 +61,7 @@ func (l *attentionList) checkPlansAllowSignIn() error {
 	if count == 0 {
 		return err
 	}
-	item := l.add(warning, "%d organizations cannot use single sign-on, because their plan does not include it.", count)
+	item := l.addForOperator(warning, "%d organizations cannot use single sign-on, because their plan does not include it.", count)
 	item.link("Review the plans", l.req.URL("/plans")).Detail = strings.Join(names, ", ")
 	if count > len(names) {
 		item.Detail += " " + l.req.Language.Text("and %d more", count-len(names))
@@ -76,7 +76,7 @@ func (l *attentionList) checkLegacyKeys() error {
 	}
 	count, err := l.req.Console.CountLegacyKeys(l.req, l.req.NewCall())
 	if count > 0 {
-		l.add(warning, "%d connections still use the key of an earlier system.", count).
+		l.addForOperator(warning, "%d connections still use the key of an earlier system.", count).
 			link("View the organizations", l.req.URL("/organizations?connection=legacy_key")).Commands = []attentionCommand{{
 			l.req.Language.Text("Give each identity provider the connection’s own certificate, then retire the key:"),
 			"domicile connection legacy ORGANIZATION CONNECTION --retire-key",
@@ -88,10 +88,10 @@ func (l *attentionList) checkLegacyKeys() error {
 func (l *attentionList) checkNodes(data *regionData) {
 	text := l.req.Language.Text
 	if data.hasDivergence("excluded") {
-		l.add(urgent, "An excluded node has data that differs from the majority, and serves no requests. Stop it, move its data directory aside, and start it again.")
+		l.addForOperator(urgent, "An excluded node has data that differs from the majority, and serves no requests. Stop it, move its data directory aside, and start it again.")
 	}
 	if data.hasDivergence("disputed") || data.hasDivergence("mismatched") {
-		item := l.add(urgent, "The nodes hold different data, and no version has a majority.")
+		item := l.addForOperator(urgent, "The nodes hold different data, and no version has a majority.")
 		if data.hasDivergence("disputed") {
 			item.Detail = text("Writes are stopped.")
 		}
@@ -106,15 +106,15 @@ func (l *attentionList) checkNodes(data *regionData) {
 			if data.Tolerance == 0 {
 				level = urgent
 			}
-			l.add(level, "%s is not responding.", node.Node).
+			l.addForOperator(level, "%s is not responding.", node.Node).
 				Detail = text("If it is restarting, wait: it rejoins automatically. Otherwise, check its host and start it again.")
 		case node.DiskFull:
-			l.add(urgent, "The disk of %s is full.", node.Node).Detail = text("Free up disk space.")
+			l.addForOperator(urgent, "The disk of %s is full.", node.Node).Detail = text("Free up disk space.")
 		case node.IsDiskAlmostFull():
-			l.add(warning, "The disk of %s is almost full.", node.Node).Detail = text("Free up disk space.")
+			l.addForOperator(warning, "The disk of %s is almost full.", node.Node).Detail = text("Free up disk space.")
 		}
 		if node.CertificateExpiresSoon() {
-			l.add(warning, "The certificate of %s expires soon. Renew it.", node.Node)
+			l.addForOperator(warning, "The certificate of %s expires soon. Renew it.", node.Node)
 		}
 	}
 }
@@ -131,18 +131,18 @@ func (l *attentionList) checkBackups(backup *api.LastBackup) {
 		return strings.Join(names, ", ")
 	}
 	if nodesWith("earlier_backups") != "" {
-		l.add(urgent, "Backups are stopped: the backup location has backups of an earlier region with this cluster ID.").
+		l.addForOperator(urgent, "Backups are stopped: the backup location has backups of an earlier region with this cluster ID.").
 			Commands = []attentionCommand{
 			{text("This region was probably started empty after all disks were lost. Restore the earlier region:"), "domicile restore"},
 			{text("Only if you want to continue without its data:"), "domicile backup start-over"},
 		}
 	}
 	if nodes := nodesWith("unchecked"); nodes != "" {
-		l.add(urgent, "Backups are stopped: the leader cannot check the backup location.").
+		l.addForOperator(urgent, "Backups are stopped: the leader cannot check the backup location.").
 			Commands = []attentionCommand{{text("To see why, run this on %s:", nodes), "domicile backup probe"}}
 	}
 	if nodes := nodesWith(api.BackupOnDataVolume); nodes != "" {
-		l.add(warning, "The backups are on the same volume as the data of %s, and would be lost with it.", nodes).
+		l.addForOperator(warning, "The backups are on the same volume as the data of %s, and would be lost with it.", nodes).
 			Commands = []attentionCommand{{text("Use a bucket, or a file system that all nodes mount:"), "backup.to"}}
 	}
 	stopped := slices.ContainsFunc(backup.Warnings, func(w api.BackupWarning) bool { return w.Code != api.BackupOnDataVolume })
@@ -153,7 +153,7 @@ func (l *attentionList) checkBackups(backup *api.LastBackup) {
 	if backup.At == nil {
 		problem = "There is no backup yet."
 	}
-	l.add(warning, problem).link("View backups", l.req.URL("/backups")).Commands = []attentionCommand{{
+	l.addForOperator(warning, problem).link("View backups", l.req.URL("/backups")).Commands = []attentionCommand{{
 		text("Without a backup, you cannot recover the region if all nodes lose their disks. Schedule backups in the node configuration:"),
 		"backup.to",
 	}}

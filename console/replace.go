@@ -267,10 +267,12 @@ func (l *attentionList) checkReplacement() error {
 	r, found, err := findReplacement(l.req)
 	switch {
 	case r.Switched:
-		l.add(warning, "Sign-in has been switched to the new identity provider. Finish the replacement.").
+		l.add(warning, "docs/customers/replace-provider.md#hand-over-directory-sync",
+			"Sign-in has been switched to the new identity provider. Finish the replacement.").
 			link("Continue the replacement", l.req.URL(replacePath))
 	case found:
-		l.add(reminder, "You have started to replace your identity provider.").link("Continue the replacement", l.req.URL(replacePath))
+		l.add(reminder, "docs/customers/replace-provider.md", "You have started to replace your identity provider.").
+			link("Continue the replacement", l.req.URL(replacePath))
 	}
 	return err
 }

@@ -66,7 +66,8 @@ func (l *attentionList) checkKeptCertificates(c *connectionDetails) {
 		return
 	}
 	if c.HasSwitched {
-		item := l.add(reminder, "%s now signs with its new certificate. Remove the old one.", c.Name)
+		item := l.add(reminder, "docs/customers/renew-credentials.md#renew-the-identity-providers-certificate",
+			"%s now signs with its new certificate. Remove the old one.", c.Name)
 		if item.link("Review the connection", l.req.URL("/sign-in")); api.Do.UpdateSAMLMetadata.Allows(l.req.Caller) {
 			item.Button = &attentionButton{"Remove old certificate", actionRemoveKept, Value{"connection", c.ID}}
 		}
@@ -74,7 +75,8 @@ func (l *attentionList) checkKeptCertificates(c *connectionDetails) {
 	}
 	last := lastExpiry(slices.DeleteFunc(slices.Clone(c.SAMLCertificates), func(c api.SAMLCertificate) bool { return !c.Kept }))
 	if expiresSoon(last) && c.SAML.RefuseExpired {
-		l.add(warning, "%s has not signed with its new certificate yet, and the old one is accepted only until %s.", c.Name,
+		l.add(warning, "docs/customers/renew-credentials.md#renew-the-identity-providers-certificate",
+			"%s has not signed with its new certificate yet, and the old one is accepted only until %s.", c.Name,
 			l.formatDate(*last)).link("Review the connection", l.req.URL("/sign-in")).
 			Detail = l.req.Language.Text("Activate the new certificate at your identity provider.")
 	}
@@ -118,7 +120,7 @@ func (l *attentionList) checkExpiringCertificates() error {
 	}
 	count, err := l.req.Console.CountExpiringCertificates(l.req, l.req.NewCall())
 	if count > 0 {
-		l.add(warning, "%d organizations have a SAML certificate that expires within 30 days, or has expired.", count).
+		l.addForOperator(warning, "%d organizations have a SAML certificate that expires within 30 days, or has expired.", count).
 			link("View the organizations", l.req.URL("/organizations?connection=certificate_expiring"))
 	}
 	return err

@@ -74,10 +74,12 @@ func (l *attentionList) checkCredentials(health *api.Health) {
 	for _, c := range health.UnhealthyCredentials {
 		switch {
 		case c.Status == "failing" && !health.SyncFailing:
-			l.add(urgent, "Directory sync through “%s” is failing: its latest requests were all rejected.", c.Name).
+			l.add(urgent, "docs/customers/sync-errors.md#requests-fail",
+				"Directory sync through “%s” is failing: its latest requests were all rejected.", c.Name).
 				link("View the log", req.URL("/sync-log?outcome=failed"))
 		case c.Status == "silent" && health.SyncStoppedSince == nil:
-			item := l.add(warning, "Directory sync through “%s” has stopped: it has sent no request since %s.", c.Name, l.formatDate(*c.LastUsed))
+			item := l.add(warning, "docs/customers/sync-errors.md#requests-no-longer-arrive",
+				"Directory sync through “%s” has stopped: it has sent no request since %s.", c.Name, l.formatDate(*c.LastUsed))
 			item.link("Open directory sync", req.URL("/directory-sync")).DismissKey = req.dismissKey("silent " + c.ID + c.LastUsed.String())
 			item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.") +
 				" " + req.Language.Text("If you have replaced this credential, revoke it.")

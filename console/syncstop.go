@@ -27,12 +27,14 @@ func (l *attentionList) checkSyncStop(health *api.Health) {
 	l.checkGoogleSync(health)
 	for _, c := range health.RejectedCredentials[:min(len(health.RejectedCredentials), maxSyncItems)] {
 		name := directory.LabelToken(c.Name, c.Hint)
-		item := l.add(urgent, rejectedCredentialTexts[[2]string{c.Kind, c.Reason}], name).link("Open directory sync", pageURL)
+		item := l.add(urgent, "docs/customers/directory-sync.md#when-an-old-credential-is-still-sent",
+			rejectedCredentialTexts[[2]string{c.Kind, c.Reason}], name).link("Open directory sync", pageURL)
 		item.Detail = req.Language.Text("Users who leave keep their access until your identity provider has a valid credential.") + " " +
 			req.Language.Text("If it has one already, or should no longer sync, mark the credential as retired.")
 	}
 	if since := health.SyncStoppedSince; since != nil && len(health.RejectedCredentials)+len(health.GoogleProblems) == 0 {
-		item := l.add(warning, "Directory sync has stopped: your identity provider has sent no request since %s.", l.formatDate(*since))
+		item := l.add(warning, "docs/customers/sync-errors.md#requests-no-longer-arrive",
+			"Directory sync has stopped: your identity provider has sent no request since %s.", l.formatDate(*since))
 		item.link("Open directory sync", pageURL).DismissKey = req.dismissKey("sync stop " + since.String())
 		item.Detail = req.Language.Text("Users who leave keep their access. Check that provisioning is still enabled at your identity provider.")
 	}

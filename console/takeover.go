@@ -42,7 +42,8 @@ func (l *attentionList) checkTakeover() error {
 		return nil // The organization accepts no change now, as during a move. Its overview is still needed.
 	}
 	if takeover.Count > 0 && !takeover.Allowed {
-		item := l.add(warning, "Directory sync needs your consent to take over %d users who get their groups from sign-ins.", takeover.Count)
+		item := l.add(warning, "docs/customers/console.md#let-directory-sync-take-over-users",
+			"Directory sync needs your consent to take over %d users who get their groups from sign-ins.", takeover.Count)
 		item.link("Review the users", req.URL(takeoverPath)).
 			Detail = req.Language.Text("Until then, your identity provider can neither provision nor deactivate them.")
 	}

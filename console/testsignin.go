@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/ui"
 	"domicile/oidc"
 )
 
@@ -128,6 +129,7 @@ type Check struct {
 	Name   string
 	State  string // "good", "bad", "later" if there are no users to match yet, or "" if an earlier check failed
 	Advice string
+	Guide  ui.Guide // says more about Advice; may be empty
 }
 
 // Checks returns the outcome of each check that the tested sign-in must pass. If a check failed, all later checks have an
@@ -171,6 +173,7 @@ func (t TestSignInResult) Checks() (checks []Check) {
 		check.State = "bad"
 	default:
 		check.State, check.Advice = "bad", explainRefusalWithLegacy(t.Reason, t.legacy)
+		check.Guide = findRefusalGuide(t.Reason)
 	}
 	return checks
 }
