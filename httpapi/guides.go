@@ -17,9 +17,17 @@ func (srv *server) guideRoutes() []route {
 		return nil
 	}
 	return []route{
-		{http.MethodGet, strings.TrimSuffix(ui.GuidesRoot, "/"), classGuides, func(c *gin.Context) error { return redirect(c, ui.GuidesRoot) }, nil},
+		{http.MethodGet, strings.TrimSuffix(ui.GuidesRoot, "/"), classGuides, srv.redirectToGuides, nil},
 		{http.MethodGet, ui.GuidesRoot + "*path", classGuides, srv.getGuide, nil},
 	}
+}
+
+// redirectToGuides handles GET /guides.
+func (srv *server) redirectToGuides(c *gin.Context) error {
+	if !srv.Brand().HasGuides() {
+		return routingError(http.StatusNotFound)
+	}
+	return redirect(c, ui.GuidesRoot)
 }
 
 // getGuide handles GET /guides/*path. The path selects the brand, so that the guides' relative links keep it.
