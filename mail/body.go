@@ -13,6 +13,16 @@ import (
 type frame struct {
 	*ui.Brand
 	Region string // display name of the region
+	Origin string // origin of the region's pages
+}
+
+// guideLink returns the link to the message's guide with the email's brand, or nil if the email has none.
+func (m *Message) guideLink(f *frame) *Button {
+	path := f.GuideURL(m.Guide)
+	if path == "" || f.Origin == "" {
+		return nil
+	}
+	return &Button{Title: m.Language.Text("Read the guide"), URL: f.Origin + path}
 }
 
 // Picture returns the logo with its display size, or nil if the email has no logo. SVG logos are omitted, because few
@@ -46,10 +56,11 @@ func (m *Message) renderHTML(f *frame) (string, error) {
 	var text strings.Builder
 	err := htmlTemplate.Execute(&text, struct {
 		*Message
-		Frame    *frame
-		Greeting string
-		Footer   []string
-	}{m, f, m.greeting(), m.footerLines(f)})
+		Frame     *frame
+		Greeting  string
+		GuideLink *Button
+		Footer    []string
+	}{m, f, m.greeting(), m.guideLink(f), m.footerLines(f)})
 	return text.String(), err
 }
 
@@ -57,6 +68,9 @@ func (m *Message) renderHTML(f *frame) (string, error) {
 func (m *Message) renderText(f *frame) string {
 	var text strings.Builder
 	m.writeContent(&text)
+	if link := m.guideLink(f); link != nil {
+		link.writeText(&text)
+	}
 	text.WriteString("\n-- \n") // signature separator: clients de-emphasize what follows and omit it from replies
 	for _, entry := range append(m.footerLines(f), f.Support) {
 		if entry != "" {
@@ -66,7 +80,7 @@ func (m *Message) renderText(f *frame) string {
 	return text.String()
 }
 
-// String returns the content of the message as plain text, without the footer.
+// String returns the content of the message as plain text, without the link to its guide and the footer.
 func (m *Message) String() string {
 	var text strings.Builder
 	m.writeContent(&text)
@@ -91,9 +105,13 @@ func (m *Message) writeContent(text *strings.Builder) {
 		fmt.Fprintf(text, "%s: %s\n", toSingleLine(fact.Title), toSingleLine(fact.Text))
 	}
 	if m.Button.URL != "" {
-		fmt.Fprintf(text, "\n%s:\n    %s\n", toSingleLine(m.Button.Title), toSingleLine(m.Button.URL))
+		m.Button.writeText(text)
 	}
 	paragraphs(m.TextAfterButton)
+}
+
+func (b *Button) writeText(text *strings.Builder) {
+	fmt.Fprintf(text, "\n%s:\n    %s\n", toSingleLine(b.Title), toSingleLine(b.URL))
 }
 
 func (m *Message) greeting() string {

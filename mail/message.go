@@ -31,6 +31,7 @@ type Message struct {
 	Facts           []Fact
 	Button          Button
 	TextAfterButton []string // less important paragraphs, shown after the button
+	Guide           ui.Guide // the section that says what to do; empty in an email to the operator
 	Reason          string   // why the recipient is getting this email
 }
 

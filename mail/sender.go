@@ -40,6 +40,7 @@ type Config struct {
 	// region's brand. If an organization has its own brand, its emails always use that brand's name.
 	From     string
 	Region   string // display name of the region; optional
+	Origin   string // origin of the region's pages, such as https://eu.example.com; if empty, emails link to no guide
 	Username string // empty to skip authentication
 	Password seal.Secret
 	OAuth    *OAuth         // if not nil, used instead of Password
@@ -116,7 +117,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	case <-ctx.Done():
 		return fmt.Errorf("canceled while waiting for a connection to the mail server: %w", ctx.Err())
 	}
-	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region}
+	f := &frame{s.config.Brand(ctx, string(m.Organization)), s.config.Region, s.config.Origin}
 	from := &mail.Address{Name: cmp.Or(s.from.Name, f.Name), Address: s.from.Address}
 	if f.FromOrganization {
 		from.Name = toSingleLine(f.Name)

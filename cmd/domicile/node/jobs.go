@@ -31,6 +31,7 @@ func newEmailSender(cfg config.Config, k keys, node *cluster.Node) (*mail.Sender
 	}
 	return mail.New(mail.Config{
 		Server: cfg.Mail.SMTP, Security: mail.Security(cfg.Mail.TLS), From: cfg.Mail.From, Region: region.Name,
+		Origin:   jobs.PageOrigin(region),
 		Brand:    brand.Finder{Viewer: node, Region: k.live.brand.Load}.Find,
 		Username: cfg.Mail.Username, Password: k.mailPassword, OAuth: oauth, Now: wallClock,
 	})

@@ -33,9 +33,10 @@ func (c emailComposer) composeFailureEmail(o *state.Organization) mail.Message {
 		},
 		Button: mail.Button{
 			Title: c.Text(directorySyncPage.title),
-			URL:   pageOrigin(c.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
+			URL:   PageOrigin(c.region) + strings.Replace(directorySyncPage.path, "{slug}", org.Slug, 1),
 		},
 		TextAfterButton: []string{c.Text("We send at most one email per hour about this.")},
+		Guide:           "docs/customers/sync-errors.md",
 		Reason:          strings.Replace(c.Text(reasonOwner), "{organization}", org.Name, 1),
 	}
 	if len(active) > 0 {

@@ -69,6 +69,7 @@ var holdLimitNotice = notice{
 	subject: "{organization} has reached the limit of held sign-ins",
 	summary: "We could not tell which user in {organization} some accounts belong to. So many are waiting that further ones are refused, and you are not asked about them.",
 	advice:  "Answer them in the console. Those with the same cause can be answered at once.",
+	guide:   "docs/customers/held-sign-ins.md#answer-many-at-once",
 }
 
 // googleQuestionNotice replaces the notice about held sign-ins if only the sync with Google Workspace asks, so that nobody waits.
@@ -77,6 +78,7 @@ var googleQuestionNotice = notice{
 	subject: "The Google Workspace sync for {organization} has questions",
 	summary: "Some Google accounts have the address or ID of an existing user, but nothing proves that they are the same person. Until an owner decides, these accounts get no user and no groups.",
 	advice:  "Compare each account with its possible users in the console, and say whether they are the same person.",
+	guide:   "docs/customers/google-findings.md#questions",
 }
 
 // countQuestions returns a fact for each kind of question that is open. The email names nobody, because an account's holder

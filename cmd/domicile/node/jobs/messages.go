@@ -66,9 +66,9 @@ type emailComposer struct {
 	*ui.Language
 }
 
-// pageOrigin returns the base URL of a region's web pages. It uses the origin of the sign-in page, because session
+// PageOrigin returns the base URL of a region's web pages. It uses the origin of the sign-in page, because session
 // cookies are scoped to that origin.
-func pageOrigin(region directory.Region) string {
+func PageOrigin(region directory.Region) string {
 	if page, err := url.Parse(region.LoginURL); err == nil && page.Host != "" {
 		return page.Scheme + "://" + page.Host
 	}
@@ -131,7 +131,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 			Reason:   render(c.notificationReason(org, owners, address)),
 		}
 		if !slices.Contains(c.operators, address) {
-			email.Organization = org.ID
+			email.Organization, email.Guide = org.ID, n.guide
 		}
 		link := n.page
 		switch isActor := isCausedBy(o, m, address); {
@@ -151,7 +151,7 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 		if link.path != "" {
 			email.Button = mail.Button{
 				Title: c.Text(link.title),
-				URL: pageOrigin(c.region) +
+				URL: PageOrigin(c.region) +
 					strings.NewReplacer("{slug}", org.Slug, "{subject}", url.PathEscape(m.Subject)).Replace(link.path),
 			}
 		}
@@ -187,7 +187,7 @@ func (c emailComposer) composeRegionEmails(m *directory.Message) (emails []mail.
 			},
 			Facts: []mail.Fact{{Title: c.Text("When"), Text: c.FormatTime(fromLedgerTime(m.At))}},
 			Button: mail.Button{
-				Title: c.Text(webhookPage.title), URL: pageOrigin(c.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
+				Title: c.Text(webhookPage.title), URL: PageOrigin(c.region) + "/region/webhooks/" + url.PathEscape(m.Subject),
 			},
 			Reason: c.Text(reasonOperator),
 		})

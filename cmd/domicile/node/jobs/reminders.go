@@ -73,6 +73,7 @@ var rolloverNotice = notice{
 	subject: "Update the AD FS metadata for {organization} before {switched}",
 	summary: "The certificate with which {issuer} signs users in to {organization} expires on {detail}. By default, AD FS publishes its next certificate on {published}, and switches to it on {switched}. If we do not know the new certificate by then, no one will be able to sign in.",
 	advice:  "Between these two dates, download the metadata from AD FS and upload it in the console. If the connection has a metadata URL, check that we can reach it. If automatic certificate rollover is turned off, create the new certificate yourself.",
+	guide:   "docs/customers/idp/adfs.md#certificate-rollover",
 }
 
 // findRolloverDates returns a replacer for the dates in rolloverNotice, or nil if that notice does not apply to a message.
