@@ -79,7 +79,7 @@ var reloadable = []struct {
 	{[]string{sampleKey}, (*node).applyLogSample},
 	{[]string{"operator_token_file"}, func(n *node, fresh config.Config) error { return n.keys.live.loadOperatorToken(fresh) }},
 	{
-		[]string{"brand.name", logoKey, "brand.color", "brand.support_url"},
+		[]string{"brand.name", logoKey, "brand.color", "brand.support_url", "brand.hide_guides"},
 		func(n *node, fresh config.Config) error { return n.keys.live.loadBrand(fresh) },
 	},
 	{[]string{"tls_certificate_file", "tls_key_file"}, (*node).applyCertificate},
