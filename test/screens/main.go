@@ -79,6 +79,15 @@ var googlePaths = []string{
 	"", "/directory-sync", "/google-sync", "/google-sync#confirmation", "/google-sync/groups", "/setup/google", "/setup/google-plan",
 }
 
+// guidePaths are guides with each kind of content: tables, pictures, code and many sections.
+var guidePaths = []string{
+	"/guides/", "/guides/connections.html", "/guides/idp/entra.html", "/guides/sync-errors.html", "/guides/refusal-reasons.html",
+	"/guides/search.html?q=certificate",
+}
+
+// refusalPath shows a refusal page, because the link is not valid.
+const refusalPath = "/login/setup/expired"
+
 // A pageGroup is a list of pages that need the same kind of sign-in.
 type pageGroup struct {
 	root   string // common prefix of the paths
@@ -97,9 +106,10 @@ func (s *screenshotter) run(data string, wanted []string) error {
 	region := installation.Regions[0]
 	groups := []pageGroup{
 		{
-			"/login", []string{"/login", "/login/" + region.Organizations[0].Slug, "/login/local", "/login/emergency"},
-			func(context.Context) error { return nil },
+			"/login", []string{"/login", "/login/" + region.Organizations[0].Slug, "/login/local", "/login/emergency", refusalPath},
+			withoutSignIn,
 		},
+		{"/guides", guidePaths, withoutSignIn},
 		{
 			console.RootURL(""),
 			pagePaths(console.RootURL(""), console.RegionPages),
@@ -177,7 +187,7 @@ func screenshotName(path string) string {
 	if strings.HasSuffix(path, "/held-sign-ins/:id") {
 		return "held-sign-in" // The manual links to this name.
 	}
-	name := strings.Trim(strings.NewReplacer("/:id", "/one", "?", "-", "=", "-", "&", "-", "#", "-").Replace(path), "/")
+	name := strings.Trim(strings.NewReplacer("/:id", "/one", ".html", "", "?", "-", "=", "-", "&", "-", "#", "-").Replace(path), "/")
 	return cmp.Or(strings.ReplaceAll(strings.TrimPrefix(name, "console/"), "/", "-"), "home")
 }
 
@@ -205,6 +215,8 @@ func openPage(browser context.Context, home, path string) error {
 	_, err = chromedp.Run(browser, chromedp.Navigate(link))
 	return err
 }
+
+func withoutSignIn(context.Context) error { return nil }
 
 // signInAsOwner signs in as an owner through the demo identity provider.
 func signInAsOwner(browser context.Context, page string, user dev.LoginManifest) error {
