@@ -75,6 +75,7 @@ func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 
 var (
 	enrollmentLink = regexp.MustCompile(`(?m)^ +(http://\S+/login/setup/\S+?)\s*$`)
+	guideLink      = regexp.MustCompile(`(?m)^ +(http://\S+/guides/\S+?)\s*$`)
 	emailCode      = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})\s*$`)
 )
 
@@ -119,6 +120,8 @@ func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
 
 	root := newBrowser(t)
 	addAuthenticator(t, root)
+	runStep(t, root, "open the email's guide", chromedp.Navigate(awaitEmail(t, rootEmail, guideLink)))
+	awaitText(t, root, home+"/guides/passkeys.html", "Set up passkeys")
 	enrollPasskey(t, root, awaitEmail(t, rootEmail, enrollmentLink))
 	signInWithPasskey(t, root, eu.LoginURL+"/local")
 	awaitText(t, root, home+"/console/"+slug+"/setup", "Set up Key Works")
