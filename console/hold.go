@@ -228,7 +228,8 @@ func (req *Request) describeEffects(hold holdView, out *api.HoldAnswered) (effec
 	if out.SignsIn {
 		add("The account signs in as %s from now on.", out.UserName)
 	} else if out.User != "" {
-		add("The account belongs to %s, but cannot sign in while that user is inactive.", out.UserName)
+		add("The account belongs to %s, but cannot sign in while that user is inactive or has an address in another connection’s domain.",
+			out.UserName)
 	}
 	for _, link := range out.Unlinked {
 		add("The account %s is unlinked from %s, and its sessions end.", link.Subject, link.UserName)
