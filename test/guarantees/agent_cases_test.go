@@ -46,3 +46,44 @@ func TestAgents_endOnlyWithTheirUsersAccess(t *testing.T) {
 		})
 	}
 }
+
+// An owner can sign in to a suspended organization, but only to its console.
+func TestSuspension_letsNoOwnerConnectAnAgent(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		sc.mustRun(do.UpdateOrganization.Spec, object{"suspended": true})
+		if token := sc.newSubstep().connectAgent(sc.people[0]); token != nil || len(sc.now.resources["session"]) != 1 {
+			t.Errorf("the owner has the token %v and the sessions %v, want only a session", token, sc.now.resources["session"])
+		}
+	})
+}
+
+func TestMove_forbidsTheNewRegionsApplicationForAgents(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		from := sc.region
+		sc.mustRun(do.ForbidAgentApplication.Spec, nil, from.agentApplication)
+		for i := 0; i < 10 && sc.region == from; i++ { // Some moves are canceled.
+			sc.newSubstep().moveOrganization()
+		}
+		if sc.region == from || sc.newSubstep().connectAgent(sc.people[2]) != nil {
+			t.Errorf("the organization is in %s, and has the agents %v", sc.region.ID, sc.now.resources["agent"])
+		}
+	})
+}
+
+func TestAgents_endWhenAnOwnerChangesTheirUsersAddress(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		token := sc.connectAgent(dan)
+		sc.mustRun(do.UpdateUser.Spec, object{"display_name": "Renamed"}, token.user)
+		if !sc.refreshToken(token) {
+			t.Error("a new display name ended the agent")
+		}
+		sc.mustRun(do.UpdateUser.Spec, object{"email": mailbox{sc.handles[7], dan.mailbox.domain}.String()}, token.user)
+		if sc.refreshToken(token) {
+			t.Error("the agent outlasts the address")
+		}
+	})
+}

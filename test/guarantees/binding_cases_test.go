@@ -94,3 +94,27 @@ func TestGoogleLookup_admitsANewHireBeforeTheNextRun(t *testing.T) {
 		}
 	})
 }
+
+// Gil's user has an address of the second connection, and his account moves to Google's domain while the question is open. The answer
+// binds the account, but Google is trusted for the user only after a run has changed the user's address.
+func TestGoogleQuestion_aboutAnotherConnectionsUserAdmitsAfterARun(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		domain := sc.domains()[0]
+		sc.setProvider(sc.now.connectionsFor(domain)[0], sc.newGoogleConnectionBody(domain, false))
+		sc.connectGoogle()
+		sc.provisionEverybodyFromGoogle()
+		gil := sc.newPerson(mailbox{sc.handles[6], sc.domains()[1]})
+		sc.addUserByAddress(gil)
+		user := sc.pickUserOf(gil).id()
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		gil.mailbox.domain = domain
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		if sc.newSubstep().withActor(operator).answerCauseInBulk("google_account"); sc.now.accountOf[user] != gil.accountID() {
+			t.Fatalf("the answer did not bind the account; holds: %v", sc.now.holds)
+		}
+		sc.expectOutcome(gil, "foreign_user")
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		sc.expectOutcome(gil, user)
+	})
+}

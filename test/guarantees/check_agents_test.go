@@ -28,6 +28,9 @@ func (t *transition) checkAgents() {
 	}
 	for _, id := range t.before.forbiddenApplications() {
 		isChosen := t.wasExplicitlyRequested("forbidden_applications") || t.wasExplicitlyRequested("forbidden_applications:"+id)
+		if t.action.operation == "move" {
+			id = t.region.agentApplication // Applications have other IDs in the new region, so any ban applies to all of them.
+		}
 		if !isChosen && !slices.Contains(t.after.forbiddenApplications(), id) {
 			t.fail(revocations, "a forbidden application is allowed again", "%s", id)
 		}
@@ -67,6 +70,8 @@ func (t *transition) findEndOfAgent(agent object) (guarantee, event string) {
 		return leavers, "its user's access"
 	case t.endsAgents != nil && t.response.isSuccess() && t.endsAgents(agent):
 		return revocations, "its revocation"
+	case t.hasReassignedAddress(user):
+		return revocations, "a change of its user's address"
 	case slices.Contains(t.after.forbiddenApplications(), agent.getString("application")):
 		return revocations, "a ban on its application"
 	case t.after.organizationRecord().getBool("suspended"):
@@ -77,6 +82,22 @@ func (t *transition) findEndOfAgent(agent object) (guarantee, event string) {
 		return revocations, "the acceptance of assertions"
 	}
 	return "", ""
+}
+
+// hasReassignedAddress reports whether a caller other than the identity provider has given a user another address. Besides an edit, an
+// answer can do that to the holder of an address, and a restore to an invited user.
+func (t *transition) hasReassignedAddress(id string) bool {
+	before, after := t.before.findResource("user", id), t.after.findResource("user", id)
+	if primaryEmail(before) == primaryEmail(after) {
+		return false
+	}
+	switch t.action.operation {
+	case do.UpdateUser.ID:
+		return true
+	case do.ResolveHold.ID:
+		return t.response.decodeJSON()["renamed_user"] == id
+	}
+	return before["source"] == "invited" && after["source"] == "invited"
 }
 
 // mayEndAgent reports whether an agent may have expired, or lost the account through which it was connected.

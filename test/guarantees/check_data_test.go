@@ -62,6 +62,9 @@ func (t *transition) checkErasure() {
 	if t.isUnattributedRefusal() {
 		values[noUser] = t.signIn.person.marker.String() + t.signIn.sent.userName
 	}
+	if t.isRefusalOfStranger() {
+		values[noUser] = t.signIn.sent.userName
+	}
 	for _, m := range t.markers {
 		marker := m.String()
 		if t.markerHolders[marker] == nil {
@@ -127,6 +130,18 @@ func (t *transition) isUnattributedRefusal() bool {
 	return len(users) > 0 && !slices.ContainsFunc(users, func(user object) bool {
 		return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) ||
 			t.before.isLinked(account{t.signIn.sent.connection, user.id()})
+	})
+}
+
+// isRefusalOfStranger reports whether the action is a refused sign-in of a person without a user, whose login is neither their
+// address nor any user's current or former name. The entry is theirs, even if an erased person's account sent the same login.
+func (t *transition) isRefusalOfStranger() bool {
+	isRefusal := t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
+	if !isRefusal || t.organization != t.target || t.signIn.sent.userName != t.signIn.person.loginName() {
+		return false
+	}
+	return !slices.ContainsFunc(t.before.allUsers(), func(user object) bool {
+		return t.belongsTo(t.signIn.person)(user) || t.everNamed[user.id()][t.signIn.sent.userName]
 	})
 }
 

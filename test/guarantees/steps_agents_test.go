@@ -72,7 +72,8 @@ func (sc *stepContext) connectAgent(p *person) *accessToken {
 		return response{status: http.StatusOK}
 	})
 	if tokens == nil {
-		if !slices.Contains(sc.now.forbiddenApplications(), sc.region.agentApplication) {
+		isSuspended := sc.now.organizationRecord().getBool("suspended") // Its owners can sign in, but not to applications.
+		if !isSuspended && !slices.Contains(sc.now.forbiddenApplications(), sc.region.agentApplication) {
 			sc.fail(availability, "a signed-in user cannot connect an agent", "%s", user)
 		}
 		return nil

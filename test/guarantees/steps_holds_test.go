@@ -254,7 +254,9 @@ func (sc *stepContext) answerInBulk() {
 
 // answerCauseInBulk answers all holds with one cause, if that is true for each of them.
 func (sc *stepContext) answerCauseInBulk(cause string) {
-	sc.actor = sc.chooseActor(do.ResolveHolds.Spec)
+	if sc.actor == nil {
+		sc.actor = sc.chooseActor(do.ResolveHolds.Spec)
+	}
 	predicted := sc.runPreview(do.ResolveHolds.Spec, object{"cause": cause, "dry_run": true}).decodeJSON()
 	intent := ownersWord{linked: map[string]*knownAccount{}}
 	for _, hold := range predicted.getObjects("answered") {
@@ -286,7 +288,15 @@ func (sc *stepContext) answerCauseInBulk(cause string) {
 	sc.succeeded["bulk answer"]++
 	sc.succeeded["bulk answer: "+cause]++
 	for _, user := range sc.now.resources["user"] {
-		if a := intent.linked[user.id()]; a != nil {
+		switch a := intent.linked[user.id()]; {
+		case a == nil:
+		case cause == "google_account" && sc.now.belongsToOtherConnection(user, a.connection) && !sc.now.isLinkedAt(user, a.connection):
+			// The answer binds the account without linking it, and the limits allow no new link to another connection's user.
+			if sc.now.accountOf[user.id()] != a.subject() {
+				sc.fail(noLockOut, "an answer did not bind the account", "%s", sc.describe(user))
+			}
+			sc.newSubstep().signIn(a.person)
+		default:
 			sc.expectSignInAs(object{"user": user.id(), "signs_in": isActive(user)}, a.person, a.assertion)
 		}
 	}

@@ -1,0 +1,28 @@
+package guarantees
+
+import (
+	"slices"
+	"testing"
+)
+
+// Dan's account sends a login that is not his user name. A stranger is then refused with that login, and with an ID and an address of
+// their own. That entry in the sign-in log is about the stranger, so Dan's erasure leaves it.
+func TestErasure_keepsAStrangersRefusalWithTheSameLogin(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan, domain := sc.people[3], sc.domains()[0]
+		user := sc.linkByName(dan, (*person).loginName)
+		connection, body := sc.now.connectionsFor(domain)[0], sc.newConnectionBody(domain, false)
+		sc.clients[body.getString("client_id")].userName = (*person).loginName
+		sc.setProvider(connection, body)
+		sc.mustRun(do.UpdateConnection.Spec, object{"just_in_time": false}, connection.id())
+		stranger := sc.newPerson(mailbox{sc.handles[7], domain})
+		dan.employed, stranger.login = false, dan.login
+		refusal := sc.expectOutcome(stranger, "not_provisioned").refusal.id()
+		sc.requireSuccess(sc.withActor(operator).runOperationWithQuery(do.DeleteUser.Spec, "?erase=true", nil, user))
+		log := sc.runAsOperator(sc.region, do.ListSignIns.Spec, nil, sc.id).decodeJSON().getObjects("sign_ins")
+		if !slices.ContainsFunc(log, fieldIs("id", refusal)) {
+			t.Errorf("the sign-in log has lost the stranger's entry: %v", log)
+		}
+	})
+}
