@@ -153,6 +153,11 @@ func (t *transition) recordRemovals() {
 		for id := range ws.truth.accounts {
 			ws.mayStayOut[id] = true
 		}
+		for _, user := range t.after.resources["deleted user"] {
+			if len(t.googleIDsOf(t.after, user)) == 0 { // The backup is from before the user was bound.
+				ws.mayStayOut[user.getString("user_name")], ws.mayStayOut[primaryEmail(user)] = true, true
+			}
+		}
 		maps.DeleteFunc(ws.removed, func(id string, ids []string) bool {
 			return !slices.Equal(t.googleIDsOf(t.after, t.after.findUser(id)), ids)
 		})

@@ -155,6 +155,7 @@ func (t *transition) isRefusalTrue() bool {
 		isReachable := isActiveAtSource(user) && (!isForeign(user) || t.before.isLinkedAt(user, sent.connection))
 		return isReachable && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
 	})
+	hasOwnUser = hasOwnUser && !t.hasOnlySharedID(sent)
 	hasLeaver := has(func(user object) bool { return isRemoved(user) && (!hasOwnUser || t.mayBeLinkedTo(user, sent)) })
 	isJustInTime := t.before.findResource("connection", sent.connection).getBool("just_in_time")
 	switch t.signIn.reason() {
@@ -176,6 +177,16 @@ func (t *transition) isRefusalTrue() bool {
 		return sent.address == "" && !hasOwnUser
 	}
 	return false
+}
+
+// hasOnlySharedID reports whether several active SCIM users have the account's ID, so that it identifies none of them, and no link or
+// address connects the account with a user.
+func (t *transition) hasOnlySharedID(sent *assertion) bool {
+	holders := t.before.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", sent.externalID()), isActiveAtSource)
+	return len(holders) > 1 && !slices.ContainsFunc(t.before.resources["user"], func(user object) bool {
+		isLinked := slices.ContainsFunc(t.accounts[user.id()], func(a *knownAccount) bool { return a.isRemembered() && a.hasSameID(sent) })
+		return isLinked || namesOf(user).isPrimary(sent.address)
+	})
 }
 
 // mayBeLinkedTo reports whether a user has or had the account's ID, or a link by its NameID.

@@ -156,12 +156,18 @@ func (w *world) checkUnchanged(o *organization) {
 		t.fail(isolation, "another organization was deleted or restored", "%s", t.slug)
 	}
 	if t.after != nil {
-		if changed := diffFacts(t.before.facts, t.after.facts); len(changed) > 0 {
+		if changed := slices.DeleteFunc(diffFacts(t.before.facts, t.after.facts), t.isPrunedByRetention); len(changed) > 0 {
 			t.fail(isolation, "another organization changed", "%s: %v", t.slug, changed)
 		}
 		o.now = t.after
 	}
 	t.checkAccessTokens()
+}
+
+// isPrunedByRetention reports whether a change is the count of a log stream's entries that the region's shorter retention has removed.
+func (t *transition) isPrunedByRetention(c factChange) bool {
+	return c.kind == "webhook" && c.field == "pruned" && t.region.hadShortRetention &&
+		t.clock.Now().Sub(timeOf(t.after.findResource(c.kind, c.id), "created_at")) >= 24*time.Hour
 }
 
 func emailIs(email string) func(object) bool {

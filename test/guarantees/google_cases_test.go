@@ -225,3 +225,31 @@ func TestGoogleRun_asksAboutAUserWhoWasLinkedToAnotherAccountMeanwhile(t *testin
 		}
 	})
 }
+
+// A run deletes Gil's user. A restore without a copy then loses his Google ID, so his address keeps out its next holder.
+func TestGoogleRun_keepsOutTheAddressOfALeaverWhoseIDARestoreLost(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		gil := sc.newPerson(mailbox{sc.handles[6], sc.domains()[0]})
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
+		sc.takeBackup()
+		sc.provisionEverybodyFromGoogle()
+		sc.newSubstep().answerGoogleQuestions()
+		gil.employed = false
+		successor := sc.newPerson(gil.mailbox) // A run deletes a leaver at once if another account has the address.
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		successor.employed = false
+		sc.region.location.setFull(true)
+		sc.mustRun(do.DeleteOrganization.Spec, nil)
+		sc.region.location.setFull(false)
+		sc.deletedWithoutCopy = true
+		sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1]}, nil)
+		hire := sc.newPerson(gil.mailbox)
+		sc.provisionEverybodyFromGoogle()
+		if sc.now.findBoundUser(hire.accountID()) != nil || !sc.now.isListedAs("kept_out", sc.now.filterUsers(sc.belongsTo(gil))[0].id()) {
+			t.Errorf("the new hire is not kept out; findings: %v", sc.now.sync["findings"])
+		}
+	})
+}

@@ -42,6 +42,8 @@ type region struct {
 	log      bytes.Buffer
 	mirror   mirror
 	checked  uint64 // the ledger's seq at the last check
+	// hadShortRetention is set once the operator has let events expire after one day.
+	hadShortRetention bool
 	// application is the client ID of a public application that receives listedAttributes.
 	application string
 	api         object // an API that the application and machine clients may call; nil below level 11

@@ -84,3 +84,26 @@ func TestRestore_returnsADeletedOrganizationWithoutLegacyValuesThatAreTaken(t *t
 		}
 	})
 }
+
+// An owner says that an account is not Dan's, and no user can be created for it. That answer is about one provider's account.
+func TestRestore_ofAnotherProviderEndsADeclinedHold(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		sc.linkByName(dan, (*person).loginName)
+		connection := sc.now.connectionsFor(dan.mailbox.domain)[0].id()
+		sc.mustRun(do.UpdateConnection.Spec, object{"just_in_time": false}, connection)
+		hire := sc.newPerson(mailbox{sc.handles[7], dan.mailbox.domain})
+		dan.employed, hire.login = false, dan.login
+		sc.newSubstep().withActor(operator).answerTruthfully(sc.expectOutcome(hire, "held").hold)
+		before, also := sc.now, []string{connection}
+		if len(before.resources["refused account"]) != 1 {
+			t.Fatalf("the answer left the accounts %v, want one that is declined", before.resources["refused account"])
+		}
+		sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)
+		if left := sc.now.resources["refused account"]; len(left) > 0 {
+			t.Errorf("after the undo, the accounts %v are declined", left)
+		}
+		sc.expectOutcome(hire, "not_provisioned")
+	})
+}

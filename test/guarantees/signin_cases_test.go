@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"net/http"
 	"testing"
 
 	"domicile/oidc/oidctest"
@@ -248,6 +249,31 @@ func TestMovedAccount_signsInAlthoughItsDuplicateHasAnEarlierID(t *testing.T) {
 		user := sc.pickUserOf(gil, fieldIsNot("id", duplicate)).id()
 		sc.next.linked = map[string]*knownAccount{user: {assertion: sent, person: gil}}
 		sc.mustRun(do.CreateLink.Spec, object{"from_user": duplicate}, user)
+		sc.expectOutcome(gil, user)
+	})
+}
+
+// SCIM has two active users with Gil's ID, and his account sends neither's names. He is refused until one of them is removed.
+func TestSharedExternalID_identifiesNobody(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.domains()[0]
+		gil := sc.newPerson(mailbox{sc.handles[6], domain})
+		create := func() {
+			sc.next.about = gil
+			sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).accountID}, 0))
+		}
+		create()
+		duplicate := sc.pickUserOf(gil)
+		gil.mailbox.handle = sc.handles[7]
+		create()
+		user := sc.pickUserOf(gil, fieldIsNot("id", duplicate.id())).id()
+		gil.mailbox.handle = sc.handles[5]
+		connection := sc.now.connectionsFor(domain)[0].id()
+		sc.expectOutcome(gil, "held")
+		sc.mustRun(do.UpdateConnection.Spec, object{"just_in_time": false}, connection)
+		sc.expectOutcome(gil, "not_provisioned")
+		sc.newSubstep().deactivate(duplicate)
 		sc.expectOutcome(gil, user)
 	})
 }

@@ -82,11 +82,21 @@ func (sc *stepContext) checkPreviewListsAllChanges(predicted object, before *obs
 		hidden := c.field == "attributes" && c.kind == "user" && // The operator does not see withheld attributes.
 			mustEncodeJSON(before.organizationRecord()["withheld_attributes"]) != mustEncodeJSON(
 				sc.now.organizationRecord()["withheld_attributes"])
-		if !listed && !hidden && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
+		if !listed && !hidden && !sc.endedWithProvider(c, before, sc.now) && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
 			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
 				mustEncodeJSON(predicted["steps"]))
 		}
 	}
+}
+
+// endedWithProvider reports whether a change is the end of a declined hold, whose connection was deleted or got another provider.
+func (o *organization) endedWithProvider(c factChange, before, after *observation) bool {
+	h := o.held[c.id]
+	if h == nil || c.after != "" || !before.findResource(c.kind, c.id).getBool("declined") {
+		return false
+	}
+	old, current := before.findResource("connection", h.connection), after.findResource("connection", h.connection)
+	return providerOf(old) != providerOf(current) || idAttributeOf(old) != idAttributeOf(current)
 }
 
 // checkPredictedValues compares the new values in a preview with the observed values. Only fields that have the same name in
@@ -133,12 +143,14 @@ func (sc *stepContext) undoRestore(restored object, before *observation) {
 	if also := restored.getStrings("undo_also"); len(also) > 0 {
 		undo["also"] = also
 	}
+	between := sc.now
 	undone := sc.previewAndRestore(undo, restored.getStrings("undo_also"))
 	if undone == nil {
 		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
 		if !mayRemainAfterUndo(c, before, sc.now, temporary) && !lostOnlySignInGroups(c, before, sc.now) &&
+			!sc.endedWithProvider(c, before, between) &&
 			!(followsFromEndedMemberships(c, unconfirmed) && sc.now.countUsersWithMoreAccess(before) == 0) {
 			sc.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
 				mustEncodeJSON(restored["steps"]), mustEncodeJSON(undone["steps"]))

@@ -155,6 +155,7 @@ func (sc *stepContext) changeRegionWideResources() {
 		settings["audit_days"], settings["sign_in_days"] = pick(sc, -1, 0, 1), pick(sc, -1, 0, 1)
 	}
 	admin(do.PutSettings.Spec, settings)
+	sc.region.hadShortRetention = sc.region.hadShortRetention || settings["event_days"] == 1
 	admin(do.CreateConsoleLink.Spec, nil)
 	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }
