@@ -111,6 +111,9 @@ func (e *erasure) syncRowUserID(row *directory.SyncRow) directory.ResourceID {
 		return ""
 	}
 	id := row.ID
+	if id == e.user.ID && e.state.level >= wire.Level25 {
+		return id // After the split of a reused record, this is also the SCIM ID of the next person's user.
+	}
 	if internalID, ok := e.organization.ResolveSCIMID(false, string(id)); ok {
 		id = internalID
 	}

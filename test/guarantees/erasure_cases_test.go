@@ -1,6 +1,8 @@
 package guarantees
 
 import (
+	"bytes"
+	"net/http"
 	"slices"
 	"testing"
 )
@@ -23,6 +25,30 @@ func TestErasure_keepsAStrangersRefusalWithTheSameLogin(t *testing.T) {
 		log := sc.runAsOperator(sc.region, do.ListSignIns.Spec, nil, sc.id).decodeJSON().getObjects("sign_ins")
 		if !slices.ContainsFunc(log, fieldIs("id", refusal)) {
 			t.Errorf("the sign-in log has lost the stranger's entry: %v", log)
+		}
+	})
+}
+
+// Bob is deactivated, and SCIM reuses his record for a new hire with another address. After the split, Bob's user ID is the new hire's
+// SCIM ID. The entries in the sync log that have this ID are still Bob's.
+func TestErasure_findsTheSyncLogOfAUserWhoseRecordWasReused(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		mapping := scimMapping{(*person).email, (*person).accountID}
+		bob := sc.newPerson(mailbox{sc.handles[6], sc.domains()[0]})
+		sc.next.about = bob
+		sc.callSCIM(http.MethodPost, "Users", "", bob.scimResource(mapping, 0))
+		user, address := sc.pickUserOf(bob), bob.email()
+		sc.newSubstep().deactivate(user)
+		bob.employed = false
+		hire := sc.newPerson(mailbox{sc.handles[7], bob.mailbox.domain})
+		s := sc.newSubstep().withExplicitChoices(user.id())
+		s.next.successor = hire
+		s.callSCIM(http.MethodPut, "Users", user.id(), hire.scimResource(mapping, 0))
+		sc.newSubstep().withActor(operator).answerTruthfully(user.id())
+		sc.mustRun(do.EraseUser.Spec, nil, user.id())
+		if log := sc.runAsOperator(sc.region, do.ListSyncLog.Spec, nil, sc.id).body; bytes.Contains(log, []byte(address)) {
+			t.Errorf("the sync log has the erased address: %s", log)
 		}
 	})
 }
