@@ -155,7 +155,7 @@ func newSchemaFieldReader(urn string) func(orgView) []fieldValue {
 	}
 }
 
-// restoreTeams restores manually created teams. All other teams are derived from their groups.
+// restoreTeams restores the teams that were created manually, or that outlast their groups. All others are derived from their groups.
 func (p *planner) restoreTeams() {
 	for old := range p.then.StoredTeamsStartingAt("") {
 		p.restoreTeam(old)
@@ -164,8 +164,10 @@ func (p *planner) restoreTeams() {
 
 func (p *planner) restoreTeam(old *directory.Team) {
 	current, exists := p.now.StoredTeam(old.ID)
-	if isDerivedFromGroup(p.then, old.ID) || isDerivedFromGroup(p.now, old.ID) ||
-		exists && current.TeamFields == old.TeamFields {
+	switch {
+	case isDerivedFromGroup(p.now, old.ID), exists && current.TeamFields == old.TeamFields:
+		return
+	case isDerivedFromGroup(p.then, old.ID) && (exists || !p.outlastsItsGroup(old.ID)):
 		return
 	}
 	s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
@@ -179,6 +181,16 @@ func (p *planner) restoreTeam(old *directory.Team) {
 		s.remark = "team members are restored only if you also restore \"roles\""
 	}
 	p.applyStep(s.withFields(newTeamFieldReader(old.ID)))
+}
+
+// outlastsItsGroup reports whether a team's group is gone, and the backup has manually added members who keep the team in existence.
+func (p *planner) outlastsItsGroup(team directory.TeamID) bool {
+	if _, hasGroup := p.now.GroupByAutoTeamID(team); hasGroup {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(p.then.TeamGrants(team)), func(grant *directory.Grant) bool {
+		return !grant.Override && !grant.Converted && !grant.Expired(p.now.region.Timestamp())
+	})
 }
 
 // wasNameTakenSinceBackup reports whether the team's name was given to another team since the backup.

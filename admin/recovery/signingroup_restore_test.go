@@ -145,3 +145,23 @@ func TestRecover_reportsChangedSAMLBinding(t *testing.T) {
 		t.Errorf("the step reports %q, want %q", got, want)
 	}
 }
+
+// A team with manually added members outlasts its group. Such a team can then be deleted, and a restore must bring it back.
+func TestRecover_restoresManualMembersOfTeamWhoseGroupIsGone(t *testing.T) {
+	w := newWorldWithSignInGroup(t)
+	w.MustApply(acme, &command.PutAccess{ExpectVersion: w.mappingsVersion()}) // In auto mode, the group has a team.
+	team := orZero(w.organization().Group("staff")).Team
+	w.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "cat", Team: team, Role: directory.RoleMember}}})
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.MustApply(acme, &command.DeleteTeam{ID: team})
+
+	done := w.restore(api.Recovery{Backup: backup})
+	if name, grants := w.organization().TeamName(team), slices.Collect(w.organization().TeamGrants(team)); name != "Staff" || len(grants) != 1 {
+		t.Errorf("the team is named %q, and has the grants %v; steps: %+v", name, grants, done.Steps)
+	}
+	w.undo(done)
+	if _, exists := w.organization().StoredTeam(team); exists {
+		t.Error("the team outlasts the undo")
+	}
+}
