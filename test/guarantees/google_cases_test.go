@@ -239,8 +239,9 @@ func TestGoogleRun_keepsOutTheAddressOfALeaverWhoseIDARestoreLost(t *testing.T) 
 		sc.newSubstep().answerGoogleQuestions()
 		gil.employed = false
 		successor := sc.newPerson(gil.mailbox) // A run deletes a leaver at once if another account has the address.
+		sc.suspend(successor)
 		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
-		successor.employed = false
+		successor.absence = accountDeleted
 		sc.region.location.setFull(true)
 		sc.mustRun(do.DeleteOrganization.Spec, nil)
 		sc.region.location.setFull(false)

@@ -277,3 +277,23 @@ func TestSharedExternalID_identifiesNobody(t *testing.T) {
 		sc.expectOutcome(gil, user)
 	})
 }
+
+// Eve's just-in-time user is blocked and deactivated, and SCIM then creates another user for her. No answer evades the block.
+func TestHold_ofABlockedUsersAccountIsAnsweredAfterTheBlockEnds(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		eve := sc.people[4]
+		blocked := sc.newSubstep().signIn(eve)
+		sc.next.blocks = blocked
+		sc.mustRun(do.BlockUser.Spec, nil, blocked)
+		sc.mustRun(do.UpdateUser.Spec, object{"active": false}, blocked)
+		s := sc.newSubstep()
+		s.next.about = eve
+		s.callSCIM(http.MethodPost, "Users", "", eve.scimResource(scimMapping{(*person).staffNumber, (*person).loginName}, 0))
+		sc.newSubstep().withActor(operator).answerTruthfully(sc.expectOutcome(eve, "held").hold)
+		hold := sc.expectOutcome(eve, "held").hold
+		sc.newSubstep().withActor(operator).unblockUser()
+		sc.newSubstep().withActor(operator).answerTruthfully(hold)
+		sc.expectOutcome(eve, sc.pickUserOf(eve, isActive).id())
+	})
+}

@@ -173,7 +173,11 @@ func (sc *stepContext) readAccountReference(user string) string {
 func (o *organization) mayNotLink(user object, sent *assertion) bool {
 	hasID := func(other object) bool { return sent.externalID() != "" && other["external_id"] == sent.externalID() }
 	others := o.now.filterResources("user", fieldIs("source", "scim"), fieldIsNot("id", user.id()), hasID, isActiveAtSource)
-	return len(others) > 0 || o.now.belongsToOtherConnection(user, sent.connection) || o.mayBeRefusedAccount(sent)
+	hasAccount := func(other object) bool {
+		return slices.ContainsFunc(o.accounts[other.id()], func(a *knownAccount) bool { return a.state == linked && isSameAccount(a.assertion, sent) })
+	}
+	blocked := o.now.filterResources("user", fieldIs("blocked", true), fieldIsNot("id", user.id()), hasAccount)
+	return len(others)+len(blocked) > 0 || o.now.belongsToOtherConnection(user, sent.connection) || o.mayBeRefusedAccount(sent)
 }
 
 // expectSignInAs signs a person in after an answer. If their account sends what the owner has seen, it must get the owner's choice.
