@@ -1,8 +1,10 @@
 package manual
 
 import (
+	"fmt"
 	"html"
 	"net/url"
+	"path"
 	"regexp"
 	"strings"
 
@@ -30,7 +32,7 @@ func (s *Site) rewriteLinks(p *page, document ast.Node) {
 		}
 		name, _ := s.pathOf(source)
 		*destination = []byte((&url.URL{Path: relativeURL(p.path, name), Fragment: fragment}).String())
-		return s.contents().pages[name] != nil || s.contents().pictures[name] != ""
+		return s.contents().pages[name] != nil || s.contents().files[name] != ""
 	}
 	for _, image := range collect[*ast.Image](document) {
 		rewrite(&image.Destination)
@@ -50,10 +52,15 @@ func (s *Site) rewriteLinks(p *page, document ast.Node) {
 var scrollable = strings.NewReplacer(
 	"<table>", `<div class="table" tabindex="0"><table>`, "</table>", "</table></div>", "<pre>", `<pre tabindex="0">`)
 
+const listingFormat = `<h1>%s</h1>
+<p><a href="%s" download>Download this file</a></p>
+<pre><code>%s</code></pre>
+`
+
 func (s *Site) renderBody(p *page) *body {
 	source := s.read(p.source)
 	if !isMarkdown(p.source) {
-		listing := "<h1>" + html.EscapeString(p.title) + "</h1>\n<pre><code>" + html.EscapeString(string(source)) + "</code></pre>\n"
+		listing := fmt.Sprintf(listingFormat, html.EscapeString(p.title), url.PathEscape(path.Base(p.source)), html.EscapeString(string(source)))
 		return &body{parts: []string{scrollable.Replace(listing)}}
 	}
 	document, b := parse(source), new(body)

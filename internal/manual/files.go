@@ -35,7 +35,7 @@ func (s *Site) readFile(name string, brand *ui.Brand) ([]byte, error) {
 	if generate, ok := generatedFiles[name]; ok {
 		return generate(s, brand)
 	}
-	if source, ok := s.contents().pictures[name]; ok {
+	if source, ok := s.contents().files[name]; ok {
 		return fs.ReadFile(s.sources, source)
 	}
 	if p, ok := s.contents().pages[name]; ok {
@@ -55,7 +55,7 @@ func (s *Site) Write(dir string) (pages int, err error) {
 	}
 	c := s.contents()
 	for _, name := range slices.Concat(
-		slices.Sorted(maps.Keys(generatedFiles)), slices.Sorted(maps.Keys(c.pictures)), slices.Sorted(maps.Keys(c.pages)),
+		slices.Sorted(maps.Keys(generatedFiles)), slices.Sorted(maps.Keys(c.files)), slices.Sorted(maps.Keys(c.pages)),
 	) {
 		if err := writeFile(dir, name, func() ([]byte, error) { return s.readFile(name, ui.Domicile) }); err != nil {
 			return 0, err

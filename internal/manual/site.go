@@ -39,9 +39,9 @@ func newSite(s *Site) *Site {
 
 // contents lists a site's files.
 type contents struct {
-	pages    map[string]*page  // by path in the site
-	pictures map[string]string // their sources, by path in the site
-	home     *page
+	pages map[string]*page  // by path in the site
+	files map[string]string // the sources of pictures and downloads, by path in the site
+	home  *page
 }
 
 // page is a Markdown file, or another text file that is shown as a listing.
@@ -78,17 +78,20 @@ const (
 func isPicture(name string) bool { return path.Ext(name) == ".png" || path.Ext(name) == ".svg" }
 
 func (s *Site) readContents() *contents {
-	c := &contents{pages: make(map[string]*page), pictures: make(map[string]string)}
+	c := &contents{pages: make(map[string]*page), files: make(map[string]string)}
 	_ = fs.WalkDir(s.sources, ".", func(source string, entry fs.DirEntry, err error) error { // Embedded files are always readable.
 		name, isIncluded := s.pathOf(source)
 		switch {
 		case err != nil || entry.IsDir() || !isIncluded:
 		case isPicture(source):
-			c.pictures[name] = source
+			c.files[name] = source
 		default:
 			p := &page{source: source, path: name, title: readTitle(source, s.read(source))}
 			p.body = sync.OnceValue(func() *body { return s.renderBody(p) })
 			c.pages[name] = p
+			if !isMarkdown(source) {
+				c.files[strings.TrimSuffix(name, ".html")] = source
+			}
 		}
 		return nil
 	})

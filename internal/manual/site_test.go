@@ -50,7 +50,8 @@ func TestManual_linksPagesPicturesAndListings(t *testing.T) {
 		t.Errorf("the page has a script, or lists a page that no index lists:\n%s", page)
 	}
 	wantContents(t, site, "operate/restore.html", ui.Domicile, `href="../project/deploy/a.yaml.html"`, ` and <code>DESIGN.md</code>.`)
-	wantContents(t, site, "project/deploy/a.yaml.html", ui.Domicile, "a: &lt;b&gt;")
+	wantContents(t, site, "project/deploy/a.yaml.html", ui.Domicile, "a: &lt;b&gt;", `<a href="a.yaml" download>`)
+	wantContents(t, site, "project/deploy/a.yaml", ui.Domicile, "a: <b>")
 }
 
 func TestGuides_showBrandAsText(t *testing.T) {
@@ -67,7 +68,8 @@ func TestGuides_showBrandAsText(t *testing.T) {
 func TestGuides_haveNoOtherPageOfManual(t *testing.T) {
 	site := NewGuides(sample)
 	for _, name := range []string{
-		"operate/restore.html", "../operate/restore.md", "docs/operate/restore.md", "project/deploy/a.yaml.html", "../../deploy/a.yaml", "benchmarks.md",
+		"operate/restore.html", "../operate/restore.md", "docs/operate/restore.md", "project/deploy/a.yaml.html", "project/deploy/a.yaml",
+		"../../deploy/a.yaml", "benchmarks.md",
 	} {
 		if _, err := get(site, name, ui.Domicile); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", name, err)

@@ -152,7 +152,7 @@ func (n nameCache) formatEvent(ctx context.Context, e *api.Event, withOrganizati
 		add(e.Log.Subject)
 		add(e.Log.Detail)
 	}
-	if withOrganization && e.Name == "" {
+	if withOrganization && e.Name == "" && e.Organization != "" {
 		add("at " + n.lookup(ctx, eventOrganizationPath(e), "slug", e.Organization))
 	}
 	return fmt.Sprintf("%s  %-20s  %s  (%s)", formatTimeWithSeconds(e.Time), e.Type,

@@ -30,6 +30,9 @@ func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
 		"rosa@acme.example, member  (") {
 		t.Errorf("events of one organization:\n%s", out)
 	}
+	if out := s.run("events", "tail", "--once", "--after", "oldest", "--logs"); strings.Contains(out, "at   (") {
+		t.Errorf("the region's own entries name an empty organization:\n%s", out)
+	}
 	for last, lines := range map[string]int{"0": 0, "2": 2} {
 		if out := s.run("events", "tail", "--once", "--last", last); strings.Count(out, "\n") != lines {
 			t.Errorf("the last %s events:\n%s", last, out)
