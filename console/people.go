@@ -26,7 +26,7 @@ var peoplePages = []Page{
 			"delete": deleteUsers.run, "reinvite": resendInvitations.run, "block": blockUsers.run,
 		},
 		Tasks: []string{
-			"Remove a leaver’s access: leavers, block, deactivate, offboarding, terminate, revoke, sessions",
+			"Remove a leaver’s access: leavers, block, deactivate, offboarding, fired, terminate, revoke, sessions",
 			"Find out why a user has a role: roles, administrator, permissions, explain access",
 			"Invite a user: add, invitation, guest",
 		},

@@ -13,12 +13,12 @@ import (
 
 // ruleTexts says in English what each rule does, by its name in the API.
 var ruleTexts = map[string]string{
-	"limits":        "Some accounts and users are always rejected.",
+	"limits":        "Some sign-ins are rejected whichever user they match, such as those of a blocked user.",
 	"directory":     "An account signs in as the user whose external ID is the account’s ID.",
 	"known_account": "An account keeps the user that it signed in as before.",
 	"leaver":        "The account of a deactivated or deleted user is rejected.",
 	"names":         "A new account signs in as the only user whom its names fit.",
-	"newcomer":      "An account that matches no user gets a new one, if the connection can create one for it.",
+	"newcomer":      "An account that matches no user gets a new one if the connection can create it, and is otherwise rejected.",
 	"held":          "An owner decides if no other rule settles whose account it is.",
 }
 
