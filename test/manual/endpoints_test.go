@@ -21,6 +21,7 @@ const (
 		"describes its operations,\nand the [objects](#objects) in their requests and responses.\n" +
 		"[Administration API](api.md) explains authentication, permissions, paging and errors.\n\n" +
 		"- All paths are relative to `/api/v1`.\n" +
+		"- A path takes an organization's ID, not its slug. To find the ID, send `GET /organizations?slug=acme`.\n" +
 		"- An API key acts as the operator or as an owner, and also needs the operation's [permission](api.md#api-keys).\n" +
 		"  Changes to [owners](api.md#who-may-change-owners) are restricted further.\n" +
 		"- An error response is a %s. `/api/v1/openapi.json` lists the error statuses of each operation."
@@ -269,14 +270,27 @@ func (e *endpoints) formatResource(t *testing.T, chapter string) string {
 		page.AddTable(parameterRows(r, link), "query parameter", "type", "description")
 	}
 	e.addObjects(page, resource.page)
-	return page.String()
+	return e.linkOperations(page.String())
 }
 
 func (e *endpoints) formatSharedPage(t *testing.T) string {
 	page := manual.NewPage(t, "API: "+sharedTitle, endpointsSource)
 	page.Add(sharedIntroduction)
 	e.addObjects(page, sharedPage)
-	return page.String()
+	return e.linkOperations(page.String())
+}
+
+var operationID = regexp.MustCompile(`\b[a-z]+[A-Z]\w+`)
+
+// linkOperations replaces each operation ID in a page with a link, because the headings do not show the IDs.
+func (e *endpoints) linkOperations(page string) string {
+	links := make(map[string]string)
+	for chapter, routes := range e.routes {
+		for _, r := range routes {
+			links[r.ID] = manual.LinkTo(formatEndpoint(r), resources[chapter].page, r.Summary)
+		}
+	}
+	return operationID.ReplaceAllStringFunc(page, func(word string) string { return cmp.Or(links[word], word) })
 }
 
 func (e *endpoints) addObjects(page *manual.Page, name string) {
