@@ -82,6 +82,8 @@ func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
 		row.Anonymize()
 	case !e.refersToPerson(name, row.At, subject) && !(subject == "" && e.isUserNameOf(row)):
 		return false
+	case subject != "" && directory.SearchKey(row.Name) == key && e.state.level >= wire.Level25:
+		row.Anonymize() // Until a reused record is split, the next person's requests are logged under the former user.
 	case subject != "" || row.Resource == "Group":
 		row.RedactMention(key)
 	case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:

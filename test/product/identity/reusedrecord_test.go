@@ -61,3 +61,25 @@ func TestReusedRecord_logsTheNewHiresFailuresAfterTheLeaversErasure(t *testing.T
 		t.Errorf("the failure is %+v, want one about %s with its error", row, andre.user)
 	}
 }
+
+// An imported user's SCIM ID is not their user ID, so nothing but the name connects the earlier entries with the new hire.
+func TestReusedRecord_erasureOfTheNewHireFindsEntriesUnderTheImportedLeaver(t *testing.T) {
+	t.Parallel()
+	c, ann := newCompany(t, withOkta), newPerson("Ann Lee", "ann@acme.example")
+	body := toJSON(object{"organization": object{"known_as": c.Slug}, "people": []object{{"scim_id": "17", "resource": newOktaResource(ann)}}})
+	request := regiontest.AdminRequest{Method: "POST", Path: "/api/v1/imports", Body: body}
+	ann.user, ann.scimID = regiontest.FetchJSON[api.ImportOutcomes](c.AdminEnv, request).People[0].ID, "17"
+	c.setActive(ann, false)
+	andre := succeed(ann)
+	andre.email, andre.scimID = "andre@acme.example", ann.scimID
+	c.setActive(andre, true)
+	c.announce(andre)
+	c.want(directory.HoldChangedExternalID, c.account(andre))
+	c.answerTruthfully(andre)
+	c.mustSendSCIM(scimRequest{method: "DELETE", path: "/Users/" + andre.scimID})
+	c.Call("DELETE", "/deleted-users/"+andre.user, "", nil)
+
+	var log api.SyncLog
+	c.Call("GET", "/sync-log", "", &log)
+	regiontest.WantTexts(t, toJSON(log), ann.email, "!"+andre.email, "!"+andre.name)
+}
