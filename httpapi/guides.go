@@ -22,18 +22,21 @@ func (srv *server) guideRoutes() []route {
 	}
 }
 
-// redirectToGuides handles GET /guides.
+// redirectToGuides adds the slash that /guides and /guides/for/ID lack. Relative links would break without it.
 func (srv *server) redirectToGuides(c *gin.Context) error {
 	if !srv.Brand().HasGuides() {
 		return routingError(http.StatusNotFound)
 	}
-	return redirect(c, ui.GuidesRoot)
+	return redirect(c, c.Request.URL.EscapedPath()+"/")
 }
 
 // getGuide handles GET /guides/*path. The path selects the brand, so that the guides' relative links keep it.
 func (srv *server) getGuide(c *gin.Context) error {
 	name, organization := strings.TrimPrefix(c.Param("path"), "/"), ""
-	if rest, isBranded := strings.CutPrefix(name, ui.BrandedGuides); isBranded && strings.Contains(rest, "/") {
+	if rest, isBranded := strings.CutPrefix(name, ui.BrandedGuides); isBranded && rest != "" {
+		if !strings.Contains(rest, "/") {
+			return srv.redirectToGuides(c)
+		}
 		organization, name, _ = strings.Cut(rest, "/")
 	}
 	setBrandOrganization(c, organization)

@@ -68,10 +68,20 @@ func TestGuides_returnNotFoundIfHidden(t *testing.T) {
 	_, branded := addBrandedTenant(e)
 	for _, address := range []string{
 		"/guides", "/guides/", "/guides/teams.html", "/guides/teams.md", "/guides/search-index.js", "/guides/screens/acme.png", branded,
-		branded + "teams.html",
+		branded + "teams.html", strings.TrimSuffix(branded, "/"),
 	} {
 		if got := e.Get(e.NewBrowser(), address); got.Status != http.StatusNotFound {
 			t.Errorf("%s: status %d", address, got.Status)
+		}
+	}
+}
+
+func TestGuides_addTheMissingSlash(t *testing.T) {
+	t.Parallel()
+	e := regiontest.NewEnv(t, true)
+	for _, address := range []string{"/guides", "/guides/for/acme", "/guides/for/a%0d%0a%3Fb"} {
+		if got := e.Do(e.NewBrowser(), "GET", address, nil); got.Status != http.StatusSeeOther || got.Header.Get("Location") != address+"/" {
+			t.Errorf("%s: status %d to %q", address, got.Status, got.Header.Get("Location"))
 		}
 	}
 }
@@ -103,7 +113,6 @@ func TestGuides_handleUnusualRequests(t *testing.T) {
 		method, path string
 		status       int
 	}{
-		{"GET", "/guides", http.StatusSeeOther},
 		{"GET", "/guides/teams.md", http.StatusFound},
 		{"GET", "/guides/idp", http.StatusFound},
 		{"HEAD", "/guides/teams.html", http.StatusOK},
