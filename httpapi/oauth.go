@@ -177,6 +177,7 @@ func (srv *server) handleConsentError(c *gin.Context, err error) error {
 		Heading:   "The connection failed",
 		Text:      ui.ToSentence(authErr.Detail),
 		Advice:    "Check that the client settings in your identity provider match the settings in the console, then start again from your identity provider.",
+		Guide:     "docs/customers/idp/README.md#oauth-20-instead-of-a-token",
 		Reference: c.Writer.Header().Get("X-Request-Id"),
 	})
 }

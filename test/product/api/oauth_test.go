@@ -206,6 +206,7 @@ func TestOAuth_redirectsErrorsOnlyToRegisteredURI(t *testing.T) {
 		strings.Contains(page.Body, "evil.example") {
 		t.Errorf("a foreign redirect URI: %d\n%s", page.Status, page.Body)
 	}
+	regiontest.WantTexts(t, page.Body, "/guides/idp/index.html#oauth-20-instead-of-a-token")
 	redirect := env.Get(env.NewBrowser(), env.oauth2Config().AuthCodeURL("x", oauth2.SetAuthURLParam("response_type", "token")))
 	if location := redirect.Header.Get("Location"); redirect.Status != http.StatusSeeOther ||
 		!strings.Contains(location, "error=unsupported_response_type") {

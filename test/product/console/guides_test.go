@@ -149,6 +149,21 @@ func TestGuides_areLinkedFromProblems(t *testing.T) {
 	wantGuideLinks(t, env.Env, f.OpenPage("/sync-log/"+log.Rows[0].ID), syncError)
 }
 
+func TestGuides_areLinkedFromWarningsOnOtherPages(t *testing.T) {
+	t.Parallel()
+	env := regiontest.NewAdminEnv(t)
+	f := env.NewOrgFixture("acme")
+	sam := f.ProvisionUser("sam")
+	f.Propose(&command.BlockUser{ID: directory.ResourceID(sam), Blocked: true})
+	wantGuideLinks(t, env.Env, f.OpenPage("/people/"+sam), "console.html#block-a-user")
+	env.Ledger.MustApply("", &command.PutSettings{
+		ExpectVersion:  env.Ledger.FSM.View().Settings().Version,
+		SettingsFields: command.SettingsFields{Plans: []directory.Plan{{Name: "basic"}}, DefaultPlan: "basic"},
+	})
+	wantGuideLinks(t, env.Env, f.OpenPage("/sign-in"), "refusal-reasons.html#plan")
+	wantGuideLinks(t, env.Env, f.OpenPage("/directory-sync"), "index.html#the-service-operator")
+}
+
 func TestGuides_areLinkedFromGoogleFindings(t *testing.T) {
 	c := newGoogleConsole(t, "bob")
 	c.addUser("gone")
