@@ -90,7 +90,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 		Subject:         l.Text("Set up your sign-in method for %s", name),
 		Button:          mail.Button{Title: l.Text("Set up your sign-in method"), URL: link},
 		TextAfterButton: []string{l.Text("This link is only for you. It can be used once and expires in 24 hours.")},
-		Guide:           "docs/customers/passkeys.md#set-up",
+		Guide:           "docs/customers/passkeys.md",
 		Reason:          l.Text("You received this email because the service operator or an owner of %s entered your email address. If you weren’t expecting it, check with the operator or an owner before you continue.", name),
 	}
 	switch {
