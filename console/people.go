@@ -33,7 +33,7 @@ var peoplePages = []Page{
 	},
 	{
 		Path: "/user-names", Title: "User names", Parent: "/people", File: "usernames", Requires: api.Do.RenameUsers,
-		Guide: "docs/customers/people.md",
+		Guide: "docs/customers/people.md#use-email-addresses-as-user-names",
 		Show:  showRenamePreview, Actions: map[string]Action{
 			"rename": renameAllUsers,
 		},
