@@ -458,6 +458,7 @@ func (t *transition) checkEqualsGoogle() {
 			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s %s", id, account.email,
 				mustEncodeJSON(user), mustEncodeJSON(t.after.sync))
 		case isWanted, !isActiveAtSource(user), t.after.isListedAs("loses_access", user.id()):
+		case t.hasDeletedUserOf(id) && t.after.isListedAs("suspended_has_access", user.id()): // A duplicate is left to the next run.
 		case account.status != accountActive || ws.selected[id]:
 			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
 		}
@@ -466,6 +467,12 @@ func (t *transition) checkEqualsGoogle() {
 		t.checkGroupEqualsGoogle(id)
 	}
 	t.succeeded["Google run that equals the selection"]++
+}
+
+// hasDeletedUserOf reports whether the run has deleted the user to whom an account was bound.
+func (t *transition) hasDeletedUserOf(account string) bool {
+	old := t.before.findBoundUser(account)
+	return old != nil && t.after.findResource("user", old.id()) == nil
 }
 
 // isReported reports whether a finding explains why an account has no active user with its names.

@@ -124,6 +124,7 @@ func (m *holdModel) isExternalIDBlocked(id string) bool {
 func (t *transition) checkRestrictions() {
 	t.recordBlocks()
 	t.recordRefusals()
+	t.recordAbsencesOfDeletedUsers()
 	for _, user := range t.after.resources["user"] {
 		t.checkBlock(user)
 		t.checkAbsence(user)
@@ -206,6 +207,20 @@ func (t *transition) checkAbsence(user object) {
 }
 
 const unknownExternalID = "?"
+
+// recordAbsencesOfDeletedUsers covers a run that takes over a leaver, deactivates and deletes them. No observation shows that user
+// while inactive.
+func (t *transition) recordAbsencesOfDeletedUsers() {
+	if t.run == nil {
+		return
+	}
+	for _, user := range t.after.resources["deleted user"] {
+		old := t.before.findResource("user", user.id())
+		if old != nil && t.absentAs[user.id()] == "" && old["external_id"] != user["external_id"] {
+			t.absentAs[user.id()] = old.getString("external_id")
+		}
+	}
+}
 
 // checkRestrictedUser checks that a blocked or unconfirmed user has no access, and that SCIM sees its own value.
 func (t *transition) checkRestrictedUser(user object) {

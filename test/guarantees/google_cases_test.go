@@ -254,3 +254,50 @@ func TestGoogleRun_keepsOutTheAddressOfALeaverWhoseIDARestoreLost(t *testing.T) 
 		}
 	})
 }
+
+// One run gives Gil's user his Google ID, deactivates it and deletes it. The restored user must be confirmed, like any other whose
+// externalId has changed at a deactivation.
+func TestGoogleRun_leavesALeaverUnconfirmedWhomItTakesOverAndDeletes(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		gil := sc.newPerson(mailbox{sc.handles[6], sc.people[4].mailbox.domain})
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
+		sc.setProvider(sc.now.connectionsFor(gil.mailbox.domain)[0], sc.newGoogleConnectionBody(gil.mailbox.domain, false))
+		user := sc.newSubstep().signIn(gil)
+		gil.employed = false
+		successor := sc.newPerson(gil.mailbox) // A run deletes a leaver at once if another account has the address.
+		sc.suspend(successor)
+		sc.provisionEverybodyFromGoogle()
+		sc.requireSuccess(sc.withActor(operator).withExplicitChoices(user).runOperation(do.RestoreUser.Spec, nil, user))
+		if got := sc.now.findUser(user); !got.getBool("unconfirmed") {
+			t.Errorf("the restored user is not unconfirmed: %v", got)
+		}
+	})
+}
+
+// The operator restores Eve's first user beside her second. When her account is deleted, a run deletes the bound user and reports
+// the other, whom the next run deactivates.
+func TestGoogleRun_deactivatesARestoredDuplicateAfterTheBoundUserIsDeleted(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		eve, run := sc.people[4], func() { sc.runGoogleSync(sc.pickHarmlessFault(), nil) }
+		sc.provisionEverybodyFromGoogle()
+		first := sc.now.findProvisionedUser(eve.accountID()).id()
+		eve.employed = false
+		hire := sc.newPerson(eve.mailbox)
+		run()
+		eve.mailbox.handle, hire.mailbox.handle = sc.handles[6], sc.handles[7]
+		sc.restoreGoogleAccount(eve)
+		run()
+		sc.requireSuccess(sc.withActor(operator).withExplicitChoices(first).runOperation(do.RestoreUser.Spec, nil, first))
+		eve.employed, hire.mailbox = false, eve.mailbox
+		if run(); !sc.now.isListedAs("suspended_has_access", first) {
+			t.Errorf("the first user is not reported; findings: %v", sc.now.sync["findings"])
+		}
+		if run(); isActive(sc.now.findUser(first)) {
+			t.Error("the first user is still active after the next run")
+		}
+	})
+}
