@@ -199,6 +199,10 @@ func toPutConnection(c *directory.Connection) command.PutConnection {
 	return put
 }
 
+func hasIdentityAssertions(org orgView, id directory.ConnectionID) bool {
+	return orZero(org.Connection(id)).IdentityAssertions
+}
+
 func connectionName(c *directory.Connection) string { return cmp.Or(c.Name, c.Issuer) }
 
 func newConnectionStep(change string, c *directory.Connection, payload command.Payload) step {

@@ -350,6 +350,10 @@ func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 		_, isConnection := s.payload.(*command.PutConnection)
 		if (s.optIn || isConnection && s.Change == changeRestore) && r.touched[s.key()] {
 			ids = append(ids, s.ID)
+			// A connection or client returns without identity assertions, so this plan lacks the step that turns them on.
+			if id := directory.ConnectionID(s.ID); isConnection && hasIdentityAssertions(before, id) && !hasIdentityAssertions(after, id) {
+				ids = append(ids, s.ID+":identity_assertions")
+			}
 		}
 		// Only a user who is back shows whether the undo must also reactivate them.
 		if _, isUser := s.payload.(*command.RestoreUser); isUser && r.touched[s.key()] {

@@ -107,3 +107,31 @@ func TestRestore_ofAnotherProviderEndsADeclinedHold(t *testing.T) {
 		sc.expectOutcome(hire, "not_provisioned")
 	})
 }
+
+// A restore turns identity assertions off when it replaces a connection's client, or removes the connection.
+func TestUndo_turnsIdentityAssertionsOnAgain(t *testing.T) {
+	t.Parallel()
+	for name, isNew := range map[string]bool{"replaced client": false, "removed connection": true} {
+		t.Run(name, func(t *testing.T) {
+			runScript(t, 1, func(sc *stepContext) {
+				domain := sc.domains()[0]
+				old := sc.now.connectionsFor(domain)[0]
+				if isNew {
+					sc.mustRun(do.DeleteConnection.Spec, nil, old.id())
+					sc.takeBackup()
+					sc.createConnection(sc.newConnectionBody(domain, false))
+				} else {
+					sc.setProvider(old, sc.newConnectionBody(domain, false))
+				}
+				id := sc.now.connectionsFor(domain)[0].id()
+				sc.mustRun(do.EnableIdentityAssertions.Spec, nil, id)
+				before, also := sc.now, []string{id}
+				restored := sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1], "also": also, "exactly": isNew}, also)
+				if sc.now.findResource("connection", id).getBool("identity_assertions") {
+					t.Error("the restore left identity assertions on")
+				}
+				sc.undoRestore(restored, before)
+			})
+		})
+	}
+}
