@@ -225,6 +225,9 @@ func (t *transition) checkUnboundUsers() {
 				hasActive = hasActive || accounts[id].status == accountActive
 				hasSuspended = hasSuspended || (accounts[id].isBlocked() && !t.wasDeclinedAtGoogle(id))
 			}
+			// A user stays a candidate of an open question when its account is renamed.
+			isAskedAbout := slices.Contains(candidateIDs(t.after.findHoldOf(id)), user.id())
+			hasActive = hasActive || (isAskedAbout && accounts[id].status == accountActive)
 		}
 		isListedAs := func(kind string) bool { return t.after.isListedAs(kind, user.id()) }
 		switch {

@@ -62,6 +62,9 @@ func (t *transition) checkErasure() {
 	if t.isUnattributedRefusal() {
 		values[noUser] = t.signIn.person.marker.String() + t.signIn.sent.userName
 	}
+	if t.isRefusalAtPassedOnAddress() {
+		values[noUser] += t.signIn.person.marker.String()
+	}
 	if t.isRefusalOfStranger() {
 		values[noUser] = t.signIn.sent.userName
 	}
@@ -131,6 +134,21 @@ func (t *transition) isUnattributedRefusal() bool {
 		return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) ||
 			t.before.isLinked(account{t.signIn.sent.connection, user.id()})
 	})
+}
+
+// isRefusalAtPassedOnAddress reports whether the action is a refused sign-in of a deleted user's person, with an account that was
+// never linked to that user, and an address that has become another user's alias. Nothing says whose entry it is.
+func (t *transition) isRefusalAtPassedOnAddress() bool {
+	isRefusal := t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
+	if !isRefusal || t.organization != t.target {
+		return false
+	}
+	sent, own := t.signIn.sent, t.before.filterUsers(t.belongsTo(t.signIn.person))
+	isRecognizable := func(user object) bool { return user["deleted"] == nil || t.mayBeLinkedTo(user, sent) }
+	hasAlias := func(user object) bool {
+		return primaryEmail(user) != sent.address && slices.Contains(user.getStrings("emails"), sent.address)
+	}
+	return len(own) > 0 && !slices.ContainsFunc(own, isRecognizable) && slices.ContainsFunc(t.before.resources["user"], hasAlias)
 }
 
 // isRefusalOfStranger reports whether the action is a refused sign-in of a person without a user, whose login is neither their

@@ -52,3 +52,25 @@ func TestErasure_findsTheSyncLogOfAUserWhoseRecordWasReused(t *testing.T) {
 		}
 	})
 }
+
+// Gil is deleted, and his address becomes Hal's alias. Gil is then refused with an account that Domicile has never seen.
+func TestErasure_keepsAnUnlinkedRefusalAtAnotherUsersAlias(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.domains()[0]
+		gil, hal := sc.newPerson(mailbox{sc.handles[6], domain}), sc.newPerson(mailbox{sc.handles[7], domain})
+		mapping := scimMapping{(*person).email, (*person).loginName}
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(mapping, 0))
+		user := sc.pickUserOf(gil).id()
+		sc.next.removed = user
+		sc.callSCIM(http.MethodDelete, "Users", user, nil)
+		hal.aliases, sc.next.about = []mailbox{gil.mailbox}, hal
+		sc.callSCIM(http.MethodPost, "Users", "", hal.scimResource(mapping, 0))
+		sc.newSubstep().deactivate(sc.pickUserOf(hal))
+		if got := sc.newSubstep().signIn(gil); got != "" {
+			t.Errorf("Gil got the user %s", got)
+		}
+		sc.mustRun(do.EraseUser.Spec, nil, user)
+	})
+}

@@ -301,3 +301,24 @@ func TestGoogleRun_deactivatesARestoredDuplicateAfterTheBoundUserIsDeleted(t *te
 		}
 	})
 }
+
+// Gil's account is renamed to Hal's address while its question is open. The finding names one candidate, and the question has both.
+func TestGoogleQuestion_keepsItsFirstCandidateAfterARename(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		sc.provisionEverybodyFromGoogle()
+		gil, hal := sc.newPerson(mailbox{sc.handles[6], sc.domains()[0]}), sc.newPerson(mailbox{sc.handles[7], sc.domains()[0]})
+		for _, p := range []*person{gil, hal} {
+			sc.next.about = p
+			sc.mustRun(do.InviteUser.Spec, object{"email": p.email()})
+			sc.mustRun(do.ConvertUsers.Spec, object{"ids": []string{sc.pickUserOf(p).id()}, "to": "scim"})
+		}
+		hal.employed = false
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		gil.mailbox = hal.mailbox
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		if got := candidateIDs(sc.now.findHoldOf(gil.accountID())); len(got) != 2 {
+			t.Errorf("the question has the candidates %v, want the users of Gil and Hal", got)
+		}
+	})
+}
