@@ -77,8 +77,18 @@ func (m *identityModel) hasOtherAccount(user object, sent *assertion) bool {
 // looksLike reports whether an account sends a user's address, or their login and no address. It may also send what the user's own
 // account has sent, unless the user has given up one of those names since.
 func (m *identityModel) looksLike(user object, sent *assertion) bool {
-	hasName := namesOf(user).has(cmp.Or(sent.address, sent.userName)) && !user.getBool("email_unverified")
-	return hasName || slices.ContainsFunc(m.accounts[user.id()], func(a *knownAccount) bool { return a.hasSameNames(sent) })
+	return hasNameOf(user, sent) || slices.ContainsFunc(m.accounts[user.id()], func(a *knownAccount) bool { return a.hasSameNames(sent) })
+}
+
+// surelyLooksLike is looksLike without the accounts that the product may have forgotten.
+func (m *identityModel) surelyLooksLike(user object, sent *assertion) bool {
+	return hasNameOf(user, sent) || slices.ContainsFunc(m.accounts[user.id()], func(a *knownAccount) bool {
+		return a.isRemembered() && a.hasSameNames(sent)
+	})
+}
+
+func hasNameOf(user object, sent *assertion) bool {
+	return namesOf(user).has(cmp.Or(sent.address, sent.userName)) && !user.getBool("email_unverified")
 }
 
 // isPointedToBy returns a condition that holds for the users who have or had any of an account's names or IDs in any way.

@@ -104,7 +104,7 @@ func (t *transition) checkNewUser() {
 	own := t.before.filterUsers(t.belongsTo(t.signIn.person))
 	for _, user := range own {
 		switch {
-		case !t.isRecognizedBy(t.signIn.sent)(user) && !t.looksLike(user, t.signIn.sent):
+		case !t.isRecognizedBy(t.signIn.sent)(user) && !t.surelyLooksLike(user, t.signIn.sent):
 		case isActive(user) && t.before.belongsToOtherConnection(user, t.signIn.sent.connection): // The limits keep them apart.
 		case !isActive(user):
 			t.fail(leavers, "a removed or blocked user's person got a new user", "%s", t.describeSignIn())

@@ -135,3 +135,28 @@ func TestUndo_turnsIdentityAssertionsOnAgain(t *testing.T) {
 		})
 	}
 }
+
+// Dan's new address was confirmed after the backup, so the restored organization cannot recognize him once his link has ended.
+func TestRestore_withoutACopyForgetsAnAddressThatAnOwnerConfirmed(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		user := sc.linkByName(dan, (*person).staffNumber)
+		connection := sc.now.connectionsFor(dan.mailbox.domain)[0].id()
+		sc.mustRun(do.UpdateConnection.Spec, object{"just_in_time": true}, connection)
+		sc.takeBackup()
+		request := object{"backup": sc.backups[len(sc.backups)-1]}
+		dan.mailbox.handle = sc.handles[7]
+		sc.newSubstep().withActor(operator).answerTruthfully(sc.expectOutcome(dan, "held").hold)
+		sc.expectOutcome(dan, user)
+		sc.region.location.setFull(true)
+		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
+		sc.region.location.setFull(false)
+		sc.deletedWithoutCopy = true
+		sc.newSubstep().withActor(operator).previewAndRestore(request, nil)
+		sc.mustRun(do.UpdateConnection.Spec, object{"saml": object{"attributes": object{"id": "uid"}}}, connection)
+		if got := sc.newSubstep().signIn(dan); got == "" || got == user {
+			t.Errorf("Dan signed in as %q, want a new user", got)
+		}
+	})
+}
