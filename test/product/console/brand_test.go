@@ -34,14 +34,19 @@ func setBrand(tn *regiontest.Tenant) {
 // the page must not show any part of that brand.
 func wantBrand(t *testing.T, what string, page regiontest.Reply, want bool) {
 	t.Helper()
-	for _, part := range []string{"Harbour &lt;Cloud&gt;", "/logo.", "/brand."} {
-		if !strings.Contains(page.Body, "<main") || strings.Contains(page.Body, part) != want {
+	for _, part := range []*regexp.Regexp{brandNamePattern, brandLogoPattern, brandColorsPattern} {
+		if !strings.Contains(page.Body, "<main") || part.MatchString(page.Body) != want {
 			t.Fatalf("%s (%d): contains %q, want %t\n%s", what, page.Status, part, want, page.Body)
 		}
 	}
 }
 
-var brandAssetPattern = regexp.MustCompile(`/static/brands/[^"]+`)
+var (
+	brandNamePattern   = regexp.MustCompile(`Harbour &lt;Cloud&gt;`)
+	brandAssetPattern  = regexp.MustCompile(`/static/brands/[^"]+`)
+	brandLogoPattern   = regexp.MustCompile(`/static/brands/[^"]*/logo\.`)
+	brandColorsPattern = regexp.MustCompile(`/static/brands/[^"]*/brand\.`)
+)
 
 func TestBrand_appearsDuringSSOSignIn(t *testing.T) {
 	t.Parallel()
@@ -248,7 +253,7 @@ func TestBrand_isEditableInConsole(t *testing.T) {
 			Method: "POST", Path: page, Body: form, ContentType: "application/x-www-form-urlencoded",
 		})
 	}
-	if got := do("do=remove-logo"); strings.Contains(got.Body, "/logo.") || !strings.Contains(got.Body, "/brand.") {
+	if got := do("do=remove-logo"); brandLogoPattern.MatchString(got.Body) || !brandColorsPattern.MatchString(got.Body) {
 		t.Errorf("without the logo:\n%s", got.Body)
 	}
 	wantBrand(t, "removed", do("do=remove&sure=yes"), false)
