@@ -132,7 +132,7 @@ func (t *transition) isUnattributedRefusal() bool {
 	users := t.before.filterUsers(t.belongsTo(t.signIn.person))
 	return len(users) > 0 && !slices.ContainsFunc(users, func(user object) bool {
 		return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) ||
-			t.before.isLinked(account{t.signIn.sent.connection, user.id()})
+			(t.before.isLinked(account{t.signIn.sent.connection, user.id()}) && t.mayBeLinkedTo(user, t.signIn.sent))
 	})
 }
 

@@ -74,3 +74,22 @@ func TestErasure_keepsAnUnlinkedRefusalAtAnotherUsersAlias(t *testing.T) {
 		sc.mustRun(do.EraseUser.Spec, nil, user)
 	})
 }
+
+// After a change of provider, Hal gets Gil's address, and with it his user. Gil's new account is refused at a leaver's address, and
+// nothing connects that entry with the user.
+func TestErasure_keepsAnUnlinkedRefusalAlthoughTheUserHasAnotherLink(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.domains()[0]
+		gil, leaver := sc.newPerson(mailbox{sc.handles[6], domain}), sc.newPerson(mailbox{sc.handles[7], domain})
+		sc.newSubstep().provision(leaver)
+		sc.newSubstep().deactivate(sc.pickUserOf(leaver))
+		user := sc.linkByName(gil, (*person).email)
+		sc.setProvider(sc.now.connectionsFor(domain)[0], sc.newConnectionBody(domain, false))
+		address := gil.mailbox
+		leaver.employed, gil.mailbox = false, leaver.mailbox
+		sc.expectOutcome(sc.newPerson(address), user)
+		sc.expectOutcome(gil, "inactive")
+		sc.requireSuccess(sc.withActor(operator).runOperationWithQuery(do.DeleteUser.Spec, "?erase=true", nil, user))
+	})
+}
