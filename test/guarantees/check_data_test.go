@@ -54,16 +54,17 @@ func (t *transition) checkErasure() {
 		values[noUser] = t.about.marker.String()
 	}
 	if t.signIn != nil && t.signIn.sent != nil && t.signIn.user == "" {
+		// A refusal belongs to the person who was refused, even if another person's account sends the same login.
+		for _, user := range t.before.filterUsers(t.belongsTo(t.signIn.person)) {
+			values[user.id()] += t.signIn.sent.userName
+		}
 		// If a deleted user's address belongs to a new user, a refusal with that address outlasts the deleted user.
 		if users := t.before.filterUsers(emailIs(t.signIn.person.email())); len(users) > 1 {
 			values[users[0].id()] += t.signIn.sent.userName
 		}
 	}
-	if t.isUnattributedRefusal() {
+	if t.isUnattributedRefusal() || t.isRefusalAtPassedOnAddress() {
 		values[noUser] = t.signIn.person.marker.String() + t.signIn.sent.userName
-	}
-	if t.isRefusalAtPassedOnAddress() {
-		values[noUser] += t.signIn.person.marker.String()
 	}
 	if t.isRefusalOfStranger() {
 		values[noUser] = t.signIn.sent.userName

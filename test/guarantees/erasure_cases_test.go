@@ -93,3 +93,30 @@ func TestErasure_keepsAnUnlinkedRefusalAlthoughTheUserHasAnotherLink(t *testing.
 		sc.requireSuccess(sc.withActor(operator).runOperationWithQuery(do.DeleteUser.Spec, "?erase=true", nil, user))
 	})
 }
+
+// Gil is deactivated, and Hal's account sends the same login. Gil's refused sign-in outlasts the erasure of Hal.
+func TestErasure_keepsALeaversRefusalWithTheSameLogin(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain := sc.domains()[0]
+		connection, body := sc.now.connectionsFor(domain)[0], sc.newConnectionBody(domain, false)
+		sc.clients[body.getString("client_id")].userName = (*person).loginName
+		sc.setProvider(connection, body)
+		gil, hal := sc.newPerson(mailbox{sc.handles[6], domain}), sc.newPerson(mailbox{sc.handles[7], domain})
+		hal.login = gil.login
+		for _, p := range []*person{gil, hal} {
+			sc.next.about = p
+			sc.callSCIM(http.MethodPost, "Users", "", p.scimResource(scimMapping{(*person).email, (*person).accountID}, 0))
+		}
+		user := sc.newSubstep().signIn(hal)
+		sc.newSubstep().deactivate(sc.pickUserOf(gil))
+		refusal := sc.expectOutcome(gil, "inactive").refusal.id()
+		sc.next.removed = user
+		sc.callSCIM(http.MethodDelete, "Users", user, nil)
+		sc.mustRun(do.EraseUser.Spec, nil, user)
+		log := sc.runAsOperator(sc.region, do.ListSignIns.Spec, nil, sc.id).decodeJSON().getObjects("sign_ins")
+		if !slices.ContainsFunc(log, fieldIs("id", refusal)) {
+			t.Errorf("the sign-in log has lost Gil's entry: %v", log)
+		}
+	})
+}
