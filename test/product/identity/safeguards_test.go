@@ -108,6 +108,16 @@ func TestMoveAccount_leavesNoOwnerWithoutAnAccount(t *testing.T) {
 	c.want(ann.user, c.account(ann))
 }
 
+// The next sign-in would return the account to the SCIM user who has its ID.
+func TestMoveAccount_isRejectedIfSCIMNamesTheAccountsUser(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withEntra)
+	ann, bo := c.employ("Ann Lee", "ann@acme.example"), c.employ("Bo Stone", "bo@acme.example")
+	c.WantProblem(c.linkRequest(bo.user, object{"from_user": ann.user}), http.StatusConflict, "user")
+	c.want(ann.user, c.account(ann))
+	c.want(bo.user, c.account(bo))
+}
+
 func TestMoveAccount_worksForAnIDThatAnOldReleaseLinked(t *testing.T) {
 	t.Parallel()
 	c, id := newCompany(t, withNameID), seal.NewID()
