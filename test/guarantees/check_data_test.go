@@ -54,9 +54,11 @@ func (t *transition) checkErasure() {
 		values[noUser] = t.about.marker.String()
 	}
 	if t.signIn != nil && t.signIn.sent != nil && t.signIn.user == "" {
-		// A refusal belongs to the person who was refused, even if another person's account sends the same login.
+		// A refusal with a person's own address belongs to that person, even if another person's account sends the same login.
 		for _, user := range t.before.filterUsers(t.belongsTo(t.signIn.person)) {
-			values[user.id()] += t.signIn.sent.userName
+			if primaryEmail(user) == t.signIn.sent.address {
+				values[user.id()] += t.signIn.sent.userName
+			}
 		}
 		// If a deleted user's address belongs to a new user, a refusal with that address outlasts the deleted user.
 		if users := t.before.filterUsers(emailIs(t.signIn.person.email())); len(users) > 1 {
