@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -81,6 +82,8 @@ func (s *Service) moveAccount(
 		return api.HoldAnswered{}, err
 	}
 	id := match.IdentityOf(&account)
+	// Directory sync may know the account by the ID that its next sign-in sends, and give it back to the duplicate.
+	id.ExternalID = cmp.Or(id.ExternalID, match.ExternalIDAmong(connection, id.IDs))
 	link := match.LinkTo(view, connection, &id, user)
 	if in.DeleteDuplicate {
 		if err := s.access.CheckNotLastOwner(o, call, duplicate.ID); err != nil {

@@ -122,8 +122,8 @@ func HeldAccountOf(link *Link, connection *Connection, user *User) HeldAccount {
 		a.Address = cmp.Or(a.Address, user.Email())
 	}
 	// The externalId may be from an earlier identity provider, and the account then does not send it.
-	isExternalID := func(subject string) bool { return subject == user.ExternalID || strings.HasSuffix(subject, ":"+user.ExternalID) }
-	if a.Account.Source != "" && (isExternalID(link.Subject) || isExternalID(a.Account.Other.Subject)) {
+	isLinksID := strings.HasSuffix(link.Subject, user.ExternalID) || strings.HasSuffix(a.Account.Other.Subject, user.ExternalID)
+	if user.Source == SourceJIT && a.Account.Source != "" && isLinksID {
 		a.ExternalID = user.ExternalID
 	}
 	if a.Account.Source == "" && !strings.HasPrefix(link.Subject, SubjectID) {

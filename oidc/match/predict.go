@@ -62,11 +62,18 @@ func repeatSignIn(connection *directory.Connection, link *directory.Link) Identi
 	if last.Other.Subject != "" {
 		id.IDs = append(id.IDs, last.Other)
 	}
-	for _, accountID := range id.IDs { // With OpenID Connect, a second ID such as Entra ID's oid is the one that SCIM sends.
-		value := subjectValue(isSAML, accountID.Subject)
-		if !isSAML || (strings.HasPrefix(accountID.Subject, directory.SubjectID) && len(value) >= MinUniqueID) {
-			id.ExternalID = value
+	id.ExternalID = ExternalIDAmong(connection, id.IDs)
+	return id
+}
+
+// ExternalIDAmong returns the one of an account's IDs that a sign-in compares with a SCIM user's externalId, or "".
+func ExternalIDAmong(connection *directory.Connection, ids []directory.AccountID) (externalID string) {
+	isSAML := connection.IsSAML()
+	for _, id := range ids { // With OpenID Connect, a second ID such as Entra ID's oid is the one that SCIM sends.
+		value := subjectValue(isSAML, id.Subject)
+		if !isSAML || (strings.HasPrefix(id.Subject, directory.SubjectID) && len(value) >= MinUniqueID) {
+			externalID = value
 		}
 	}
-	return id
+	return externalID
 }

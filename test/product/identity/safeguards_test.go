@@ -118,6 +118,38 @@ func TestMoveAccount_isRejectedIfSCIMNamesTheAccountsUser(t *testing.T) {
 	c.want(bo.user, c.account(bo))
 }
 
+func TestMoveAccount_correctsAGoogleBinding(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withGoogle)
+	original, duplicate := c.employ("Ann Lee", "ann@acme.example"), c.employ("Ann Roe", "ann.roe@acme.example")
+	c.Call("POST", "/users/"+original.user+"/links", toJSON(object{"from_user": duplicate.user}), nil)
+	c.want(original.user, c.account(duplicate))
+	c.syncFromGoogle(duplicate, accountActive)
+	c.want(original.user, c.account(duplicate))
+}
+
+func TestMoveAccount_worksOnceTheSCIMDuplicateIsDeactivated(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withEntra)
+	original, duplicate := c.employ("Ann Lee", "ann@acme.example"), c.employ("Ann Roe", "ann.roe@acme.example")
+	c.setActive(duplicate, false)
+	c.Call("POST", "/users/"+original.user+"/links", toJSON(object{"from_user": duplicate.user}), nil)
+	c.want(original.user, c.account(duplicate))
+}
+
+// Keycloak's sub claim for a federated user ends with the user's ID in the directory, but a sign-in compares whole IDs.
+func TestMoveAccount_worksIfTheAccountsIDOnlyEndsWithTheExternalID(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withEntra)
+	original, duplicate := c.employ("Ann Lee", "ann@acme.example"), newPerson("Ann Roe", "ann.roe@acme.example")
+	c.add(duplicate)
+	account := c.account(duplicate)
+	account.id = "f:realm:" + duplicate.id
+	c.want(duplicate.user, account)
+	c.Call("POST", "/users/"+original.user+"/links", toJSON(object{"from_user": duplicate.user}), nil)
+	c.want(original.user, account)
+}
+
 func TestMoveAccount_worksForAnIDThatAnOldReleaseLinked(t *testing.T) {
 	t.Parallel()
 	c, id := newCompany(t, withNameID), seal.NewID()
