@@ -132,9 +132,12 @@ func TestMoveAccount_worksOnceTheSCIMDuplicateIsDeactivated(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withEntra)
 	original, duplicate := c.employ("Ann Lee", "ann@acme.example"), c.employ("Ann Roe", "ann.roe@acme.example")
+	account := c.account(duplicate)
+	account.nameID = "aroe@acme.example"
+	c.want(duplicate.user, account)
 	c.setActive(duplicate, false)
-	c.Call("POST", "/users/"+original.user+"/links", toJSON(object{"from_user": duplicate.user}), nil)
-	c.want(original.user, c.account(duplicate))
+	c.Call("POST", "/users/"+original.user+"/links", toJSON(object{"from_user": duplicate.user, "delete_duplicate": true}), nil)
+	c.want(original.user, account)
 }
 
 // Keycloak's sub claim for a federated user ends with the user's ID in the directory, but a sign-in compares whole IDs.
