@@ -258,7 +258,7 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 				t.checkRemovalByRun(old, id, false)
 			} else if !isActiveAtSource(old) && isActiveAtSource(user) {
 				t.checkAdmissionByRun(user, true)
-			} else if old["source"] == "scim" {
+			} else if old["source"] == "scim" && !user.getBool("unconfirmed") { // checkAbsence covers unconfirmed users.
 				t.checkKeptAccess(old, user)
 			}
 		}

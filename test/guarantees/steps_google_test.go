@@ -96,18 +96,34 @@ func (sc *stepContext) approveGooglePlan() {
 
 // syncWithGoogle runs the sync without faults, and usually approves what waits. Sometimes a second run follows.
 func (sc *stepContext) syncWithGoogle() {
+	first := sc.now
 	run := sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 	if sc.now.sync.getString("plan") != "" && sc.randomBool(70) {
 		sc.newSubstep().approveGooglePlan()
 		run = sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 	}
 	if before := sc.now; run.isFaultFree() && before.sync.getString("plan") == "" && sc.randomBool(35) {
-		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		if sc.runGoogleSync(sc.pickHarmlessFault(), nil); leavesRestoredDuplicate(first, before) {
+			return
+		}
 		if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 || len(sc.now.sync.getObjects("applied")) > 0 {
 			sc.fail(googleSync, "a second run changed something", "%v %s", changed, mustEncodeJSON(sc.now.sync["applied"]))
 		}
 		sc.succeeded["second Google run"]++
 	}
+}
+
+// leavesRestoredDuplicate reports whether a run has deleted a bound user whose Google ID another user had too. Only the next run
+// manages that other user.
+func leavesRestoredDuplicate(before, after *observation) bool {
+	return slices.ContainsFunc(before.resources["user"], func(bound object) bool {
+		id := before.accountOf[bound.id()]
+		isDuplicate := func(user object) bool {
+			old := before.findResource("user", user.id())
+			return old != nil && user.getString("external_id") == id
+		}
+		return id != "" && after.findResource("user", bound.id()) == nil && slices.ContainsFunc(after.resources["user"], isDuplicate)
+	})
 }
 
 func (sc *stepContext) syncWithFault() { sc.runGoogleSync(sc.pickGoogleFault(), nil) }
