@@ -39,6 +39,7 @@ func Predict(o *state.Organization, connection *directory.Connection, user *dire
 	if last.Other.Subject != "" {
 		id.IDs = append(id.IDs, last.Other)
 	}
+	id.ExternalID = cmp.Or(ExternalIDAmong(connection, id.IDs), id.ExternalID) // The user may not have the account's ID yet.
 	return id
 }
 

@@ -1,9 +1,11 @@
 package identity_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"domicile/internal/api"
 	"domicile/internal/google/googletest"
 	"domicile/oidc/oidctest"
 	"domicile/test/product/regiontest"
@@ -84,5 +86,20 @@ func (c *company) syncFromGoogle(p *person, state accountState) {
 		if p.user == "" {
 			p.user = string(user.ID)
 		}
+	}
+}
+
+// A sign-in binds Bo's account to his user, who gets the Google ID as externalId only in the next run.
+func TestSignInPreview_listsAUserWhomNoRunHasTakenOverYet(t *testing.T) {
+	t.Parallel()
+	c, bo := newCompany(t, withGoogle), newPerson("Bo Stone", "bo@acme.example")
+	c.employ("Ann Lee", "ann@acme.example")
+	c.invite(bo)
+	c.Call("POST", "/users/convert", toJSON(object{"ids": []string{bo.user}, "to": "scim"}), nil)
+	c.want(bo.user, c.account(bo))
+	var preview api.SignInPreview
+	c.Call("POST", "/sign-in-preview", toJSON(object{"disable_connection": c.Connection.ID}), &preview)
+	if !slices.ContainsFunc(preview.People, func(p api.LockedPerson) bool { return p.ID == bo.user && p.Locked }) {
+		t.Errorf("the preview does not list Bo as locked out: %+v", preview)
 	}
 }
