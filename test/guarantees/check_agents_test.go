@@ -107,7 +107,7 @@ func (t *transition) mayEndAgent(agent object) bool {
 		slices.ContainsFunc(diffFacts(t.before.facts, t.after.facts), func(c factChange) bool {
 			isOfAccount := c.kind == "link" && t.before.findResource("link", c.id)["user"] == user || c.id == user && c.field == "external_id"
 			shortensLifetime := c.id == user && c.field == "source" || c.id == t.id && (c.field == "scim" || c.field == "sign_in")
-			mayEndSync := (c.kind == "token" || c.kind == "client") && c.after == ""
+			mayEndSync := (c.kind == "token" || c.kind == "client") && c.after == "" || t.before.sync != nil && t.after.sync == nil
 			return isOfAccount || (shortensLifetime || mayEndSync) && t.clock.Now().Sub(timeOf(agent, "created_at")) > time.Hour
 		})
 }

@@ -125,6 +125,11 @@ func (t *transition) checkRestrictions() {
 	t.recordBlocks()
 	t.recordRefusals()
 	t.recordAbsencesOfDeletedUsers()
+	if t.deletedWithoutCopy { // The region knows only what the backup says, also of the users who come back as deleted ones.
+		for _, user := range t.after.allUsers() {
+			t.absentAs[user.id()] = unknownExternalID
+		}
+	}
 	for _, user := range t.after.resources["user"] {
 		t.checkBlock(user)
 		t.checkAbsence(user)
@@ -176,9 +181,6 @@ func (t *transition) checkBlock(user object) {
 // checkAbsence checks that a user is unconfirmed exactly if their externalId has changed between a deactivation and their next sign-in.
 func (t *transition) checkAbsence(user object) {
 	id, externalID := user.id(), user.getString("external_id")
-	if t.deletedWithoutCopy { // The region knows only what the backup says.
-		t.absentAs[id] = unknownExternalID
-	}
 	if t.organization == t.target && t.signIn != nil && t.signIn.user == id {
 		delete(t.absentAs, id)
 	}
