@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"os"
 	"testing"
@@ -42,7 +43,7 @@ func divergeOneNode(t *testing.T) []timeline {
 
 // startDiskImage rolls one node back, so that the region elects a leader without a write that another node committed.
 func startDiskImage(t *testing.T) []timeline {
-	const term = "domicile_cluster_term"
+	const term, applied = "domicile_cluster_term", "domicile_cluster_applied_index"
 	r := startRegion(t, region.Options{Relays: true})
 	witness, rolledBack, behind := r.Nodes[0], r.Nodes[1], r.Nodes[2]
 	// The level cannot rise while a node is down, and a write that needs it would get 503 on every attempt.
@@ -51,6 +52,9 @@ func startDiskImage(t *testing.T) []timeline {
 	check(t, errors.Join(behind.Kill(), rolledBack.Kill(), os.CopyFS(image, os.DirFS(rolledBack.DataDir())), rolledBack.Start()))
 	r.scrapeWhen(isBetween(rolledBack, ready, 1, 1), isBetween(witness, ready, 1, 1))
 	r.commitWrite(witness)
+	// A follower acknowledges a forwarded write before it learns of the commit, and would drop the write without an alert.
+	written := r.scrapeWhen(isBetween(rolledBack, ready, 1, 1))
+	r.scrapeWhen(isBetween(witness, applied, written[rolledBack.Name][applied], math.Inf(1)))
 	r.Isolate(witness)
 	check(t, errors.Join(rolledBack.Kill(), os.RemoveAll(rolledBack.DataDir()), os.Rename(image, rolledBack.DataDir())))
 	// Restart the other two until their term is the higher one. Otherwise the witness might become their leader.
