@@ -223,46 +223,46 @@ var replays = []replay{
 		"raise_level_24", "create_organization", "create_user_9", "put_connection_8", "put_link_2", "connect_google_2",
 		"begin_google_run_3", "delete_user_5",
 	}},
-	{"replay_25", false, []string{
+	{"replay_25", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "replace_user_3", "replace_user_4", "confirm_user",
 		"replace_user_5", "block_user", "confirm_user_2", "hold_sign_in", "remind_holds", "decline_hold", "allow_account", "link_account",
 		"allow_takeover", "note_new_ids", "record_refusals_3",
 	}},
-	{"replay_25_credentials", false, []string{
+	{"replay_25_credentials", true, []string{
 		"raise_level_25", "create_organization", "create_client", "create_token", "touch_tokens", "delete_client", "mark_credential_retired",
 	}},
-	{"replay_25_certificates", false, []string{
+	{"replay_25_certificates", true, []string{
 		"raise_level_25", "create_organization", "put_connection_9", "note_certificate_switch", "put_request_10",
 		"record_connection_test",
 	}},
-	{"replay_25_google", false, []string{
+	{"replay_25_google", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "select_google_2",
 		"begin_google_run_4", "answer_google_question", "begin_google_run_5", "report_google_run_2",
 	}},
-	{"replay_25_last_sign_in", false, []string{ // one sign-in is read from the log, and the next one is stored at once
+	{"replay_25_last_sign_in", true, []string{ // one sign-in is read from the log, and the next one is stored at once
 		"raise_level_24", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_25",
 		"create_user_7", "open_session_9",
 	}},
-	{"replay_25_sign_in", false, []string{
+	{"replay_25_sign_in", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "record_refusals_4",
 	}},
-	{"replay_25_import", false, []string{ // a sign-in replaces the imported groups
+	{"replay_25_import", true, []string{ // a sign-in replaces the imported groups
 		"raise_level_25", "create_organization", "put_connection_6", "create_user_3", "add_sign_in_groups", "open_session_5",
 	}},
-	{"replay_25_agent", false, []string{ // the owner's limits shorten the grant
+	{"replay_25_agent", true, []string{ // the owner's limits shorten the grant
 		"raise_level_25", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "put_application_7",
 		"open_agent_grant", "update_organization_5",
 	}},
-	{"replay_25_assertion", false, []string{
+	{"replay_25_assertion", true, []string{
 		"raise_level_25", "create_organization", "put_connection_10", "create_user", "put_application_7", "open_asserted_grant",
 		"put_request_11",
 	}},
-	{"replay_25_stream", false, []string{"raise_level_25", "create_organization", "put_webhook_3", "ack_webhook_3", "create_user_7"}},
-	{"replay_25_replacement", false, []string{
+	{"replay_25_stream", true, []string{"raise_level_25", "create_organization", "put_webhook_3", "ack_webhook_3", "create_user_7"}},
+	{"replay_25_replacement", true, []string{
 		"raise_level_25", "create_organization", "put_connection_6", "create_user", "create_user_7", "start_replacement",
 		"put_connection_7", "start_handover", "record_claims", "record_claims_2", "remove_leftover", "end_replacement",
 	}},
-	{"replay_25_time", false, []string{
+	{"replay_25_time", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},
 }

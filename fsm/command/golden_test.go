@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -78,8 +79,8 @@ func TestCommand_golden(t *testing.T) {
 	}
 }
 
-// skippedKind is the only unused number in the range of released command kinds.
-const skippedKind = 69
+// skippedKinds lists the unused numbers in the range of released command kinds.
+var skippedKinds = []int{69, 139}
 
 func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 	constants := listKindConstants(t)
@@ -88,9 +89,10 @@ func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 		t.Errorf("%d kinds have a row, %d constants are declared: %v", len(rows), len(constants), constants)
 	}
 	names := make(map[string]bool)
-	for i, kind := range rows {
-		want := i + 1
-		if want >= skippedKind {
+	want := 0
+	for _, kind := range rows {
+		want++
+		if slices.Contains(skippedKinds, want) {
 			want++
 		}
 		if int(kind) != want && kind.Level() <= uint64(len(releasedLevels.lastKind)) {

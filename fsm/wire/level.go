@@ -55,7 +55,7 @@ const (
 	Level22 = 22
 	Level23 = 23 // an erasure keeps a hash of each linked account
 	Level24 = 24 // a removal keeps every linked Google account out
-	// unreleased. Sign-ins: holds, refused accounts and links by an owner; the rule and details of a sign-in; each account's last
+	// Sign-ins: holds, refused accounts and links by an owner; the rule and details of a sign-in; each account's last
 	// sign-in; kept SAML certificates. Users: blocks and absences; SCIM takes over just-in-time users. Directory sync: bindings of Google
 	// accounts, the removals that wait, and patterns for groups; the use of each SCIM credential, and the mark that it is retired;
 	// members in the sync log; the replacement of an identity provider. Logs: streams, and IP addresses in the audit log.
