@@ -87,3 +87,20 @@ func TestAgents_endWhenAnOwnerChangesTheirUsersAddress(t *testing.T) {
 		}
 	})
 }
+
+// Grants outlast sessions only while a sync can report that their user has left.
+func TestAgents_olderThanASessionEndWhenGoogleIsDisconnected(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		sc.provisionEverybodyFromGoogle()
+		token := sc.connectAgent(sc.people[4])
+		sc.newSubstep().passDays(1)
+		if !sc.refreshToken(token) {
+			t.Error("the agent ended although Google is connected")
+		}
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		if sc.refreshToken(token) {
+			t.Error("the agent outlasts the sync")
+		}
+	})
+}

@@ -125,11 +125,15 @@ func (t *transition) isUnattributedRequest() bool {
 	})
 }
 
+// isRefusal reports whether the action is a sign-in that this organization has refused.
+func (t *transition) isRefusal() bool {
+	return t.organization == t.target && t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
+}
+
 // isUnattributedRefusal reports whether the action is a refused sign-in of a person who has a user, but came with an unlinked account
 // and another address.
 func (t *transition) isUnattributedRefusal() bool {
-	isRefusal := t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
-	if !isRefusal || t.organization != t.target {
+	if !t.isRefusal() {
 		return false
 	}
 	users := t.before.filterUsers(t.belongsTo(t.signIn.person))
@@ -142,8 +146,7 @@ func (t *transition) isUnattributedRefusal() bool {
 // isRefusalAtPassedOnAddress reports whether the action is a refused sign-in of a deleted user's person, with an account that was
 // never linked to that user, and an address that has become another user's alias. Nothing says whose entry it is.
 func (t *transition) isRefusalAtPassedOnAddress() bool {
-	isRefusal := t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
-	if !isRefusal || t.organization != t.target {
+	if !t.isRefusal() {
 		return false
 	}
 	sent, own := t.signIn.sent, t.before.filterUsers(t.belongsTo(t.signIn.person))
@@ -157,8 +160,7 @@ func (t *transition) isRefusalAtPassedOnAddress() bool {
 // isRefusalOfStranger reports whether the action is a refused sign-in of a person without a user, whose login is neither their
 // address nor any user's current or former name. The entry is theirs, even if an erased person's account sent the same login.
 func (t *transition) isRefusalOfStranger() bool {
-	isRefusal := t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
-	if !isRefusal || t.organization != t.target || t.signIn.sent.userName != t.signIn.person.loginName() {
+	if !t.isRefusal() || t.signIn.sent.userName != t.signIn.person.loginName() {
 		return false
 	}
 	return !slices.ContainsFunc(t.before.allUsers(), func(user object) bool {

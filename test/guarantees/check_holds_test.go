@@ -125,10 +125,8 @@ func (t *transition) checkRestrictions() {
 	t.recordBlocks()
 	t.recordRefusals()
 	t.recordAbsencesOfDeletedUsers()
-	if t.deletedWithoutCopy { // The region knows only what the backup says, also of the users who come back as deleted ones.
-		for _, user := range t.after.allUsers() {
-			t.absentAs[user.id()] = unknownExternalID
-		}
+	if t.deletedWithoutCopy {
+		t.forgetAbsencesSinceBackup()
 	}
 	for _, user := range t.after.resources["user"] {
 		t.checkBlock(user)
@@ -209,6 +207,18 @@ func (t *transition) checkAbsence(user object) {
 }
 
 const unknownExternalID = "?"
+
+// forgetAbsencesSinceBackup covers a restore without a copy, after which the region knows only what the backup says. That is the
+// whole story only for a user who has been deleted since before the backup.
+func (t *transition) forgetAbsencesSinceBackup() {
+	for _, user := range t.after.allUsers() {
+		id := user.id()
+		old := t.before.findResource("deleted user", id)
+		if old == nil || t.backup == nil || mustEncodeJSON(old) != mustEncodeJSON(t.backup.findResource("deleted user", id)) {
+			t.absentAs[id] = unknownExternalID
+		}
+	}
+}
 
 // recordAbsencesOfDeletedUsers covers a run that takes over a leaver, deactivates and deletes them. No observation shows that user
 // while inactive.

@@ -140,10 +140,7 @@ func TestGoogleRun_keepsOutTheAddressOfALeaverRestoredWithoutACopy(t *testing.T)
 		request := object{"backup": sc.backups[len(sc.backups)-1]}
 		sc.suspend(gil)
 		sc.provisionEverybodyFromGoogle()
-		sc.region.location.setFull(true)
-		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
-		sc.region.location.setFull(false)
-		sc.deletedWithoutCopy = true
+		sc.deleteWithoutCopy()
 		sc.newSubstep().withActor(operator).previewAndRestore(request, nil)
 		gil.absence = accountDeleted
 		hire := sc.newPerson(gil.mailbox)

@@ -86,6 +86,8 @@ type action struct {
 	endsAgents      func(agent object) bool // selects the agents that the caller revokes
 	importedGroup   importedGroup
 
+	backup *observation // the organization as it is in the backup that is restored
+
 	run          *googleRun
 	removedByRun []string // IDs of the users whom the run deactivated or deleted
 	readmitted   string   // Google's ID of the account that the caller readmits

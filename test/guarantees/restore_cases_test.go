@@ -149,14 +149,57 @@ func TestRestore_withoutACopyForgetsAnAddressThatAnOwnerConfirmed(t *testing.T) 
 		dan.mailbox.handle = sc.handles[7]
 		sc.newSubstep().withActor(operator).answerTruthfully(sc.expectOutcome(dan, "held").hold)
 		sc.expectOutcome(dan, user)
-		sc.region.location.setFull(true)
-		sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
-		sc.region.location.setFull(false)
-		sc.deletedWithoutCopy = true
+		sc.deleteWithoutCopy()
 		sc.newSubstep().withActor(operator).previewAndRestore(request, nil)
 		sc.mustRun(do.UpdateConnection.Spec, object{"saml": object{"attributes": object{"id": "uid"}}}, connection)
 		if got := sc.newSubstep().signIn(dan); got == "" || got == user {
 			t.Errorf("Dan signed in as %q, want a new user", got)
 		}
 	})
+}
+
+// Cat's record returns with another externalId, and is then deleted. Without a copy, only a backup from after that knows of the doubt.
+func TestRestore_withoutACopyKnowsOnlyTheBackupsDoubtsAboutADeletedUser(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		backup      int
+		unconfirmed bool
+	}{
+		"deleted after the backup":  {0, false},
+		"deleted before the backup": {1, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runScript(t, 1, func(sc *stepContext) {
+				cat := sc.people[2]
+				user := sc.pickUserOf(cat)
+				put := func() {
+					sc.newSubstep().withExplicitChoices(user.id()).callSCIM(http.MethodPut, "Users", user.id(), cat.scimResource(sc.scimMapping, 0))
+				}
+				sc.takeBackup()
+				sc.deactivate(user)
+				cat.account++
+				put()
+				sc.newSubstep().deprovision(user)
+				sc.takeBackup()
+				request := object{"backup": sc.backups[len(sc.backups)-2+c.backup]}
+				sc.deleteWithoutCopy()
+				sc.newSubstep().withActor(operator).previewAndRestore(request, nil)
+				if sc.now.findResource("deleted user", user.id()) != nil {
+					sc.requireSuccess(sc.withActor(operator).withExplicitChoices(user.id()).runOperation(do.RestoreUser.Spec, nil, user.id()))
+				}
+				put()
+				if got := sc.now.findUser(user.id()); got.getBool("unconfirmed") != c.unconfirmed {
+					t.Errorf("unconfirmed should be %t: %v", c.unconfirmed, got)
+				}
+			})
+		})
+	}
+}
+
+// deleteWithoutCopy deletes the organization while the backup location is full.
+func (sc *stepContext) deleteWithoutCopy() {
+	sc.region.location.setFull(true)
+	sc.requireSuccess(sc.withActor(operator).runOperation(do.DeleteOrganization.Spec, nil))
+	sc.region.location.setFull(false)
+	sc.deletedWithoutCopy = true
 }

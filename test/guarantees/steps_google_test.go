@@ -103,26 +103,23 @@ func (sc *stepContext) syncWithGoogle() {
 		run = sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 	}
 	if before := sc.now; run.isFaultFree() && before.sync.getString("plan") == "" && sc.randomBool(35) {
-		if sc.runGoogleSync(sc.pickHarmlessFault(), nil); leavesRestoredDuplicate(first, before) {
+		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
+		changed := diffFacts(before.facts, sc.now.facts)
+		if slices.ContainsFunc(changed, func(c factChange) bool { return isLeftDuplicate(c.id, first, before) }) {
 			return
 		}
-		if changed := diffFacts(before.facts, sc.now.facts); len(changed) > 0 || len(sc.now.sync.getObjects("applied")) > 0 {
+		if len(changed) > 0 || len(sc.now.sync.getObjects("applied")) > 0 {
 			sc.fail(googleSync, "a second run changed something", "%v %s", changed, mustEncodeJSON(sc.now.sync["applied"]))
 		}
 		sc.succeeded["second Google run"]++
 	}
 }
 
-// leavesRestoredDuplicate reports whether a run has deleted a bound user whose Google ID another user had too. Only the next run
-// manages that other user.
-func leavesRestoredDuplicate(before, after *observation) bool {
-	return slices.ContainsFunc(before.resources["user"], func(bound object) bool {
-		id := before.accountOf[bound.id()]
-		isDuplicate := func(user object) bool {
-			old := before.findResource("user", user.id())
-			return old != nil && user.getString("external_id") == id
-		}
-		return id != "" && after.findResource("user", bound.id()) == nil && slices.ContainsFunc(after.resources["user"], isDuplicate)
+// isLeftDuplicate reports whether a user has the Google ID of a bound user whom a run has deleted. Only the next run manages that user.
+func isLeftDuplicate(user string, before, after *observation) bool {
+	account := after.findResource("user", user).getString("external_id")
+	return account != "" && before.findResource("user", user) != nil && slices.ContainsFunc(before.resources["user"], func(bound object) bool {
+		return before.accountOf[bound.id()] == account && after.findResource("user", bound.id()) == nil
 	})
 }
 

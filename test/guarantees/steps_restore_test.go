@@ -39,6 +39,8 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 	sc.withActor(operator)
 	predicted := sc.runPreview(do.PreviewRecovery.Spec, request)
 	before, wasDeleted := sc.now, sc.deleted
+	backup := sc.backedUp[request.getString("backup")]
+	sc.next.backup = backup
 	actual := sc.withExplicitChoices(also...).runOperation(do.RecoverOrganization.Spec, request)
 	if predicted.status != actual.status {
 		sc.fail(previews, "the preview and the restore have different statuses", "%s, then %s", predicted.body, actual.body)
@@ -52,7 +54,7 @@ func (sc *stepContext) previewAndRestore(request object, also []string) object {
 		}
 	}
 	sc.checkWebhookSecrets()
-	if backup := sc.backedUp[request.getString("backup")]; backup != nil && !wasDeleted && len(also) == 0 {
+	if backup != nil && !wasDeleted && len(also) == 0 {
 		sc.checkRestoredConnections(backup, before, request.getBool("exactly"))
 	}
 	if !wasDeleted {
