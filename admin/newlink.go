@@ -86,6 +86,10 @@ func (s *Service) moveAccount(
 	id.ExternalID = cmp.Or(id.ExternalID, match.ExternalIDAmong(connection, id.IDs))
 	link := match.LinkTo(view, connection, &id, user)
 	if in.DeleteDuplicate {
+		if o.IsManagedByProvider(duplicate) && duplicate.IsActiveAtSource() {
+			return api.HoldAnswered{}, directory.Errorf(directory.KindConflict, "delete_duplicate",
+				"the identity provider manages %s; deactivate that user there first, or move the account without deleting them", duplicate.UserName)
+		}
 		if err := s.access.CheckNotLastOwner(o, call, duplicate.ID); err != nil {
 			return api.HoldAnswered{}, err
 		}

@@ -153,6 +153,14 @@ func TestMoveAccount_worksIfTheAccountsIDOnlyEndsWithTheExternalID(t *testing.T)
 	c.want(original.user, account)
 }
 
+func TestMoveAccount_namesADuplicateThatOnlyTheIdentityProviderCanRemove(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withEntra)
+	ann, bo := c.employ("Ann Lee", "ann@acme.example"), c.employ("Bo Stone", "bo@acme.example")
+	c.WantProblem(c.linkRequest(bo.user, object{"from_user": ann.user, "delete_duplicate": true}), http.StatusConflict, "delete_duplicate")
+	c.want(ann.user, c.account(ann))
+}
+
 func TestMoveAccount_worksForAnIDThatAnOldReleaseLinked(t *testing.T) {
 	t.Parallel()
 	c, id := newCompany(t, withNameID), seal.NewID()
