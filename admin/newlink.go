@@ -88,7 +88,7 @@ func (s *Service) moveAccount(
 	if in.DeleteDuplicate {
 		if o.IsManagedByProvider(duplicate) && duplicate.IsActiveAtSource() {
 			return api.HoldAnswered{}, directory.Errorf(directory.KindConflict, "delete_duplicate",
-				"the identity provider manages %s; deactivate that user there first, or move the account without deleting them", duplicate.UserName)
+				"the identity provider manages %s; deactivate that user there before you delete them", duplicate.UserName)
 		}
 		if err := s.access.CheckNotLastOwner(o, call, duplicate.ID); err != nil {
 			return api.HoldAnswered{}, err

@@ -208,8 +208,8 @@ func (t *transition) checkAbsence(user object) {
 
 const unknownExternalID = "?"
 
-// forgetAbsencesSinceBackup covers a restore without a copy, after which the region knows only what the backup says. That is the
-// whole story only for a user who has been deleted since before the backup.
+// forgetAbsencesSinceBackup covers a restore without a copy, after which the region knows only what the backup says. Only a user
+// who was deleted before the backup, and has not changed since, is still checked.
 func (t *transition) forgetAbsencesSinceBackup() {
 	for _, user := range t.after.allUsers() {
 		id := user.id()

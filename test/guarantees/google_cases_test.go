@@ -239,10 +239,7 @@ func TestGoogleRun_keepsOutTheAddressOfALeaverWhoseIDARestoreLost(t *testing.T) 
 		sc.suspend(successor)
 		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 		successor.absence = accountDeleted
-		sc.region.location.setFull(true)
-		sc.mustRun(do.DeleteOrganization.Spec, nil)
-		sc.region.location.setFull(false)
-		sc.deletedWithoutCopy = true
+		sc.deleteWithoutCopy()
 		sc.previewAndRestore(object{"backup": sc.backups[len(sc.backups)-1]}, nil)
 		hire := sc.newPerson(gil.mailbox)
 		sc.provisionEverybodyFromGoogle()
