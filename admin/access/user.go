@@ -99,7 +99,7 @@ func (ar accessRenderer) toAPIReasons(team directory.TeamID, reasons []directory
 			if since := r.Membership.Since; since != 0 {
 				at := time.Unix(int64(since), 0).UTC()
 				out.Since = &at
-				if mapped := ar.mappingStart(groupTarget{group, team, r.Role}).UTC(); mapped.Unix() > at.Unix() {
+				if mapped := ar.mappingStart(groupTarget{group, team, r.Role}).UTC(); mapped.After(at) {
 					out.Mapped = &mapped
 				}
 				if loss, ok := ar.o.Loss(r.Membership.Restored); ok {
