@@ -10,6 +10,7 @@ import (
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
+	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
 
@@ -118,6 +119,31 @@ func TestFailover_writeWithLostResponseIsAppliedOnce(t *testing.T) {
 		}
 		c.WaitReady()
 		c.WaitForEqualDigests()
+	})
+}
+
+// A client that has timed out repeats its write at another node, and goes on. A retry of its first request would undo what came next.
+func TestFailover_writeIsNotRetriedAfterItsCallerHasGivenUp(t *testing.T) {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c := clustertest.New(t, 3, clustertest.Options{})
+		c.WaitReady()
+		leader, others := c.WaitForLeader(), c.Followers()
+		c.Network.Isolate(leader)
+		abandoned := clustertest.CreateOrganizationCommand(1)
+		abandoned.EndsWithCaller = true
+		ctx, giveUp := context.WithCancel(t.Context())
+		done := make(chan error, 1)
+		go func() {
+			_, err := c.Node(leader).Propose(ctx, abandoned)
+			done <- err
+		}()
+		propose(t, c.Node(others[0]), clustertest.CreateOrganizationCommand(2))
+		giveUp()
+		c.Network.Heal()
+		if err := <-done; directory.KindOf(err) != directory.KindUnavailable {
+			t.Errorf("the abandoned write returned %v, want that it is unavailable", err)
+		}
+		propose(t, c.Node(others[0]), clustertest.CreateOrganizationCommand(1)) // This conflicts if the abandoned write was applied.
 	})
 }
 

@@ -33,8 +33,8 @@ var (
 
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
-// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write only while it is being prepared. If the command revokes
-// access, Propose waits until no node can still grant that access; see awaitRevocation.
+// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write only while it is being prepared, unless the
+// command has EndsWithCaller. If the command revokes access, Propose waits until no node can still grant that access; see awaitRevocation.
 //
 // If the ledger rejects the command, Propose returns the refusal as its error and also includes it in the result. Other
 // errors are of kind KindTooLarge or KindUnavailable. After a KindUnavailable error, the command may still be applied
@@ -68,9 +68,9 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 
 	ctx, span := n.config.Tracer.Start(ctx, "cluster.propose", trace.WithSpanKind(trace.SpanKindInternal))
 	defer span.End()
+	r := &request{command: c, lifetime: lifetime, until: until, setsDeadline: c.Deadline == 0, callerErr: ctx.Err}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), until)
 	defer cancel()
-	r := &request{command: c, lifetime: lifetime, until: until, setsDeadline: c.Deadline == 0}
 	n.encodeRequest(r)
 	if len(r.encoded) > command.MaxCommandBytes {
 		return command.Result{}, directory.Errorf(directory.KindTooLarge, "",
@@ -101,6 +101,7 @@ type request struct {
 	until        time.Time     // when Propose stops retrying
 	lifetime     time.Duration // how far in the future the command's deadline is set
 	setsDeadline bool          // true if this node sets the deadline because the caller did not
+	callerErr    func() error  // returns an error once the caller has given up
 	maybeApplied bool          // an attempt got no response, so the command may have been applied
 	expirations  int           // number of times the ledger rejected the deadline as expired or too far in the future
 }
@@ -127,6 +128,9 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	backoff := minRetryDelay
 	lastErr := errNoLeader
 	for attempt := 0; ; attempt++ {
+		if r.command.EndsWithCaller && r.callerErr() != nil {
+			return command.Result{}, newUnavailableError(r.callerErr(), "the request ended before the change was written")
+		}
 		if attempt > 0 {
 			n.metrics.retries.Inc()
 		}

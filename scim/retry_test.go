@@ -3,6 +3,7 @@ package scim_test
 import (
 	"testing"
 
+	"domicile/fsm/command"
 	"domicile/scim"
 )
 
@@ -28,5 +29,19 @@ func TestRetry_ofRevocationWaitsForAllNodes(t *testing.T) {
 		if c.revoke(); env.ledger.AwaitedSeq() != first {
 			t.Errorf("the repeated %s waited for seq %d, want %d", c.name, env.ledger.AwaitedSeq(), first)
 		}
+	}
+}
+
+// An identity provider repeats a write that it has given up on, so a late attempt could undo its newer writes.
+func TestWrite_endsWithItsCaller(t *testing.T) {
+	env := newTestEnv(t)
+	var got []bool
+	env.ledger.SetBeforeApplyHook(func(c command.Command) error {
+		got = append(got, c.EndsWithCaller)
+		return nil
+	})
+	env.create(t, scim.Users, `{"userName":"ann"}`)
+	if len(got) != 1 || !got[0] {
+		t.Errorf("the commands have EndsWithCaller %v, want one that has it", got)
 	}
 }
