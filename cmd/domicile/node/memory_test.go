@@ -44,7 +44,7 @@ func TestMemory_isJudgedByLiveData(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	data := make([]byte, 256<<20) // The heap of other tests is small beside this.
 	// The first share is that of the large model in sizing.md.
-	for share, want := range map[float64]bool{9.5 / 18.8: false, 0.8: true} {
+	for share, want := range map[float64]bool{9.6 / 18.8: false, 0.8: true} {
 		runtime.GC()
 		debug.SetMemoryLimit(int64(float64(liveMemory()) / share))
 		if got := clusterConfig(config.Config{}, keys{}).IsMemoryFull(); got != want {
