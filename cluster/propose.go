@@ -33,7 +33,7 @@ var (
 
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
-// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write only while it is being prepared, unless the
+// Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write's preparation, and its retries if the
 // command has EndsWithCaller. If the command revokes access, Propose waits until no node can still grant that access; see awaitRevocation.
 //
 // If the ledger rejects the command, Propose returns the refusal as its error and also includes it in the result. Other
@@ -128,10 +128,10 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	backoff := minRetryDelay
 	lastErr := errNoLeader
 	for attempt := 0; ; attempt++ {
-		if r.command.EndsWithCaller && r.callerErr() != nil {
-			return command.Result{}, newUnavailableError(r.callerErr(), "the request ended before the change was written")
-		}
 		if attempt > 0 {
+			if r.command.EndsWithCaller && r.callerErr() != nil {
+				return command.Result{}, newUnavailableError(lastErr, "the write timed out; try again")
+			}
 			n.metrics.retries.Inc()
 		}
 		leader := n.leadership.current.Load()

@@ -119,19 +119,18 @@ func TestPropose_rejectsOversizedCommand(t *testing.T) {
 	})
 }
 
-func TestPropose_writeCompletesAfterCancellationUnlessItEndsWithItsCaller(t *testing.T) {
+func TestPropose_writeCompletesAfterCancellation(t *testing.T) {
 	clustertest.OnFakeClock(t, func(t *testing.T) {
 		c := clustertest.New(t, 3, clustertest.Options{})
 		c.WaitReady()
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		abandoned := clustertest.CreateOrganizationCommand(1)
-		abandoned.EndsWithCaller = true
-		if _, err := c.Node(c.Followers()[0]).Propose(ctx, abandoned); directory.KindOf(err) != directory.KindUnavailable {
-			t.Errorf("the abandoned write returned %v, want that it is unavailable", err)
-		}
-		if _, err := c.Node(c.Followers()[0]).Propose(ctx, clustertest.CreateOrganizationCommand(1)); err != nil {
-			t.Errorf("write with a canceled context: %v", err)
+		for i, endsWithCaller := range []bool{false, true} {
+			write := clustertest.CreateOrganizationCommand(i)
+			write.EndsWithCaller = endsWithCaller
+			if _, err := c.Node(c.Followers()[0]).Propose(ctx, write); err != nil {
+				t.Errorf("write with a canceled context and EndsWithCaller %t: %v", endsWithCaller, err)
+			}
 		}
 	})
 }

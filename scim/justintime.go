@@ -67,7 +67,7 @@ func (r *request) explainFailedRename(
 func (r *request) askAboutDuplicates(ctx context.Context, o *state.Organization, user *directory.User, fields *command.UserFields) {
 	for _, duplicate := range r.findJustInTimeUsers(o, fields) {
 		if duplicate.ID != user.ID {
-			r.askAboutDuplicate(ctx, o, user, duplicate)
+			r.askAboutDuplicate(context.WithoutCancel(ctx), o, user, duplicate) // A repeated write changes nothing, and would not ask.
 		}
 	}
 }

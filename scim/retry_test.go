@@ -32,7 +32,7 @@ func TestRetry_ofRevocationWaitsForAllNodes(t *testing.T) {
 	}
 }
 
-// An identity provider repeats a write that it has given up on, so a late attempt could undo its newer writes.
+// An identity provider repeats a write that it has given up on, so a late retry could undo its newer writes.
 func TestWrite_endsWithItsCaller(t *testing.T) {
 	env := newTestEnv(t)
 	var got []bool

@@ -51,7 +51,7 @@ func TestPutAccess_rejectsOutdatedPreview(t *testing.T) {
 }
 
 // A membership's time has only seconds, and a script can create a group and map it within one.
-func TestUserAccess_hasMappedAtUnlessTheUserJoinedLater(t *testing.T) {
+func TestUserAccess_hasMappedAtUnlessTheUserJoinedInALaterSecond(t *testing.T) {
 	t.Parallel()
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
 	early, late := f.ProvisionUser("early"), f.ProvisionUser("late")
