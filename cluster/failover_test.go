@@ -130,7 +130,7 @@ func TestFailover_writeIsNotRetriedAfterItsCallerHasGivenUp(t *testing.T) {
 		leader, others := c.WaitForLeader(), c.Followers()
 		c.Network.Isolate(leader)
 		abandoned := clustertest.CreateOrganizationCommand(1)
-		abandoned.EndsWithCaller = true
+		abandoned.NoRetryAfterCancel = true
 		ctx, giveUp := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() {

@@ -34,7 +34,7 @@ var (
 // Propose implements command.Proposer. It sets RequestID and Deadline if they are zero, and replicates the command
 // through the current leader. If there is no leader or a response is lost, it retries the same request until
 // Timing.WriteWait has passed or ctx's deadline is reached. Canceling ctx stops a write's preparation, and its retries if the
-// command has EndsWithCaller. If the command revokes access, Propose waits until no node can still grant that access; see awaitRevocation.
+// command has NoRetryAfterCancel. If the command revokes access, Propose waits until no node can still grant that access; see awaitRevocation.
 //
 // If the ledger rejects the command, Propose returns the refusal as its error and also includes it in the result. Other
 // errors are of kind KindTooLarge or KindUnavailable. After a KindUnavailable error, the command may still be applied
@@ -68,7 +68,7 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 
 	ctx, span := n.config.Tracer.Start(ctx, "cluster.propose", trace.WithSpanKind(trace.SpanKindInternal))
 	defer span.End()
-	r := &request{command: c, lifetime: lifetime, until: until, setsDeadline: c.Deadline == 0, callerErr: ctx.Err}
+	r := &request{command: c, lifetime: lifetime, until: until, setsDeadline: c.Deadline == 0, caller: ctx}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), until)
 	defer cancel()
 	n.encodeRequest(r)
@@ -97,13 +97,13 @@ func (n *Node) Propose(ctx context.Context, c command.Command) (command.Result, 
 type request struct {
 	command      command.Command
 	encoded      []byte
-	level        uint64        // minimum ledger level that the command needs
-	until        time.Time     // when Propose stops retrying
-	lifetime     time.Duration // how far in the future the command's deadline is set
-	setsDeadline bool          // true if this node sets the deadline because the caller did not
-	callerErr    func() error  // returns an error once the caller has given up
-	maybeApplied bool          // an attempt got no response, so the command may have been applied
-	expirations  int           // number of times the ledger rejected the deadline as expired or too far in the future
+	level        uint64          // minimum ledger level that the command needs
+	until        time.Time       // when Propose stops retrying
+	lifetime     time.Duration   // how far in the future the command's deadline is set
+	setsDeadline bool            // true if this node sets the deadline because the caller did not
+	caller       context.Context // the caller's context, whose cancellation the attempts' own context ignores
+	maybeApplied bool            // an attempt got no response, so the command may have been applied
+	expirations  int             // number of times the ledger rejected the deadline as expired or too far in the future
 }
 
 // encodeRequest encodes the command. It first sets the deadline if the caller has not set one.
@@ -129,8 +129,8 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 	lastErr := errNoLeader
 	for attempt := 0; ; attempt++ {
 		if attempt > 0 {
-			if r.command.EndsWithCaller && r.callerErr() != nil {
-				return command.Result{}, newUnavailableError(lastErr, "the write timed out; try again")
+			if r.command.NoRetryAfterCancel && r.caller.Err() != nil {
+				return command.Result{}, newUnavailableError(lastErr, "the request ended before the write was confirmed; try again")
 			}
 			n.metrics.retries.Inc()
 		}

@@ -125,11 +125,11 @@ func TestPropose_writeCompletesAfterCancellation(t *testing.T) {
 		c.WaitReady()
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		for i, endsWithCaller := range []bool{false, true} {
+		for i, noRetry := range []bool{false, true} {
 			write := clustertest.CreateOrganizationCommand(i)
-			write.EndsWithCaller = endsWithCaller
+			write.NoRetryAfterCancel = noRetry
 			if _, err := c.Node(c.Followers()[0]).Propose(ctx, write); err != nil {
-				t.Errorf("write with a canceled context and EndsWithCaller %t: %v", endsWithCaller, err)
+				t.Errorf("write with a canceled context and NoRetryAfterCancel %t: %v", noRetry, err)
 			}
 		}
 	})

@@ -1,6 +1,7 @@
 package scim_test
 
 import (
+	"context"
 	"crypto/sha256"
 	"slices"
 	"strings"
@@ -246,6 +247,32 @@ func TestRename_ontoAJustInTimeUserAsksTheOwners(t *testing.T) {
 func TestRename_ontoAJustInTimeUsersAddressSucceedsAndAsksTheOwners(t *testing.T) {
 	env, ann, duplicate := newEnvWithDuplicate(t)
 	env.patch(t, scim.Users, ann, entraNewAddress)
+	env.wantQuestion(t, ann, duplicate)
+}
+
+// impatientProposer acts as if the client disconnected during the first write, and every later write needed a retry.
+type impatientProposer struct {
+	command.Proposer
+	disconnect context.CancelFunc
+}
+
+func (p impatientProposer) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+	defer p.disconnect()
+	if c.NoRetryAfterCancel && ctx.Err() != nil {
+		return command.Result{}, directory.Unavailable(0, ctx.Err(), "the request ended")
+	}
+	return p.Proposer.Propose(ctx, c)
+}
+
+// The identity provider's repeated write would change nothing, so it would not ask.
+func TestRename_asksTheOwnersEvenIfTheClientHasGone(t *testing.T) {
+	env, ann, duplicate := newEnvWithDuplicate(t)
+	ctx, disconnect := context.WithCancel(t.Context())
+	env.Proposer = impatientProposer{env.ledger, disconnect}
+	body := `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],"Operations":[` + entraNewAddress + `]}`
+	if _, err := env.Patch(ctx, env.actor, scim.Users, ann, []byte(body), scim.Query{}, scim.Conditions{}); err != nil {
+		t.Fatal(err)
+	}
 	env.wantQuestion(t, ann, duplicate)
 }
 

@@ -33,15 +33,15 @@ func TestRetry_ofRevocationWaitsForAllNodes(t *testing.T) {
 }
 
 // An identity provider repeats a write that it has given up on, so a late retry could undo its newer writes.
-func TestWrite_endsWithItsCaller(t *testing.T) {
+func TestWrite_isNotRetriedAfterItsClientHasGone(t *testing.T) {
 	env := newTestEnv(t)
 	var got []bool
 	env.ledger.SetBeforeApplyHook(func(c command.Command) error {
-		got = append(got, c.EndsWithCaller)
+		got = append(got, c.NoRetryAfterCancel)
 		return nil
 	})
 	env.create(t, scim.Users, `{"userName":"ann"}`)
 	if len(got) != 1 || !got[0] {
-		t.Errorf("the commands have EndsWithCaller %v, want one that has it", got)
+		t.Errorf("the commands have NoRetryAfterCancel %v, want one that has it", got)
 	}
 }
