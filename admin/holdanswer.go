@@ -155,7 +155,7 @@ func planNewUser(view *state.View, o *state.Organization, hold *directory.Hold) 
 		return nil // The account has a user of its own.
 	}
 	// Only the identity provider can free the address of an active user whom it manages. It then provisions the newcomer too.
-	if holder := findHolder(o, hold.Account.Email); holder != nil && o.IsManagedByProvider(holder) && holder.IsActiveAtSource() {
+	if holder := findHolder(o, hold.Account.Email); holder != nil && o.IsActiveAtProvider(holder) {
 		return nil
 	}
 	connection, _ := o.Connection(hold.Connection)

@@ -86,7 +86,7 @@ func (s *Service) moveAccount(
 	id.ExternalID = cmp.Or(id.ExternalID, match.ExternalIDAmong(connection, id.IDs))
 	link := match.LinkTo(view, connection, &id, user)
 	if in.DeleteDuplicate {
-		if o.IsManagedByProvider(duplicate) && duplicate.IsActiveAtSource() {
+		if o.IsActiveAtProvider(duplicate) {
 			return api.HoldAnswered{}, directory.Errorf(directory.KindConflict, "delete_duplicate",
 				"the identity provider manages %s; deactivate that user there before you delete them", duplicate.UserName)
 		}

@@ -98,7 +98,7 @@ func (tx *txn) releaseUser(o *state.Organization, r *command.Release) (refusal *
 	switch user, exists := o.User(r.User); {
 	case r.User == "":
 		return nil
-	case exists && o.IsManagedByProvider(user) && (user.IsActiveAtSource() || r.To != nil):
+	case exists && o.IsActiveAtProvider(user), exists && r.To != nil && o.IsManagedByProvider(user):
 		return directory.Errorf(directory.KindConflict, "", "user %s must be changed at the identity provider", user.ID)
 	case r.To != nil:
 		_, refusal = changeUserEmail(tx, o, &command.MoveUser{ID: r.User, ExpectVersion: r.Version, UserFields: *r.To})

@@ -93,6 +93,12 @@ func (o *Organization) IsManagedByProvider(user *directory.User) bool {
 	return o.IsManagedGoogleID(o.GoogleAccountOf(user))
 }
 
+// IsActiveAtProvider reports whether the identity provider manages a user, and has not deactivated them. Only the identity provider
+// can make such a user give up their names.
+func (o *Organization) IsActiveAtProvider(user *directory.User) bool {
+	return o.IsManagedByProvider(user) && user.IsActiveAtSource()
+}
+
 // IsBoundToOtherGoogleAccount reports whether a user is not, or may not be, a Google account's.
 func (o *Organization) IsBoundToOtherGoogleAccount(user *directory.User, account string) bool {
 	if bound := o.GoogleAccountOf(user); bound != "" {
