@@ -190,6 +190,17 @@ func TestSessionAndLinkCommands(t *testing.T) {
 	s.assertError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
 }
 
+func TestSignInPreview_saysIfItListsOnlySomeUsers(t *testing.T) {
+	t.Parallel()
+	listed := []api.LockedPerson{{Locked: true}, {Sessions: 2}}
+	for _, tc := range []struct{ lockedOut, sessions, wantRows int }{{1, 2, 0}, {2, 2, 1}, {1, 3, 1}} {
+		preview := api.SignInPreview{LockedOut: tc.lockedOut, Sessions: tc.sessions, People: listed}
+		if rows := unlistedUsersRow(&preview); len(rows) != tc.wantRows {
+			t.Errorf("%+v has the rows %q, want %d", preview, rows, tc.wantRows)
+		}
+	}
+}
+
 func TestSignInLogCommand(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

@@ -47,9 +47,24 @@ func newSignInGetCommand(t *target) *cobra.Command {
 }
 
 func newSignInPreviewCommand(t *target) *cobra.Command {
-	return newShowCommand(resource[api.SignInPreview]{target: t}, "preview", api.Do.PreviewSignIn,
+	return newShowCommand(resource[api.SignInPreview]{target: t, extraRows: unlistedUsersRow}, "preview", api.Do.PreviewSignIn,
 		"Preview who would be signed out or locked out by a change",
 		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
+}
+
+// unlistedUsersRow returns a row that says that a preview lists only some of its users, or nothing if it lists all of them.
+func unlistedUsersRow(p *api.SignInPreview) [][]string {
+	lockedOut, sessions := p.LockedOut, p.Sessions
+	for _, person := range p.People {
+		if person.Locked {
+			lockedOut--
+		}
+		sessions -= person.Sessions
+	}
+	if lockedOut == 0 && sessions == 0 {
+		return nil
+	}
+	return [][]string{{"note", fmt.Sprintf("only the first %d affected users are listed", len(p.People))}}
 }
 
 // signInDetailRows returns a row for each detail that an entry has.
