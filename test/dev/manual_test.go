@@ -38,6 +38,15 @@ func TestBrowser_showsSearchQueryAsText(t *testing.T) {
 	awaitScript(t, browser, `!document.querySelector("main img") && document.querySelectorAll("#results mark").length > 0`)
 }
 
+func TestBrowser_keepsManualStillWhileSearchIsTyped(t *testing.T) {
+	t.Parallel()
+	browser := newBrowser(t)
+	runStep(t, browser, "open a long page", chromedp.Navigate(devEnv.Manual+"reference/scim.html"))
+	awaitScript(t, browser, `document.querySelector("[name=q]").focus(), scrollTo(0, 2000), scrollY == 2000`)
+	runStep(t, browser, "type", chromedp.KeyEvent("teams"))
+	awaitScript(t, browser, `document.querySelector("[name=q]").value == "teams" && scrollY == 2000`)
+}
+
 func TestBrowser_readsGuidesOnPhoneWithoutScripts(t *testing.T) {
 	t.Parallel()
 	browser, root := newBrowser(t), homeURL(devEnv.Regions[0])+"/guides/"
