@@ -231,7 +231,7 @@ type Reason struct {
 	Group     *UserGroup `json:"group,omitempty" doc:"The mapped group. Set if kind is group."`
 	Restored  bool       `json:"restored,omitempty" doc:"Whether the access was lost and then restored by an owner."`
 	Loss      string     `json:"loss_id,omitempty" doc:"The ID of the lost access record that was used to restore this access."`
-	Since     *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role."`
+	Since     *time.Time `json:"since,omitempty" doc:"When the user joined the group or was assigned the role. The time of joining is rounded down to the second."`
 	Mapped    *time.Time `json:"mapped_at,omitempty" doc:"When the group was mapped to this role. Set only if that was after the time in since, and within the last 20 changes of the mappings."`
 	Actor     string     `json:"actor,omitempty" doc:"Who added the user to the group or assigned the role."`
 	ActorName string     `json:"actor_name,omitempty" doc:"The actor's current name. Set only when one user's access is read or explained, if the name is still known, and if the caller may list users, API keys or SCIM credentials, whichever the actor is."`
