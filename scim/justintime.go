@@ -67,7 +67,8 @@ func (r *request) explainFailedRename(
 func (r *request) askAboutDuplicates(ctx context.Context, o *state.Organization, user *directory.User, fields *command.UserFields) {
 	for _, duplicate := range r.findJustInTimeUsers(o, fields) {
 		if duplicate.ID != user.ID {
-			r.askAboutDuplicate(context.WithoutCancel(ctx), o, user, duplicate) // A repeated write changes nothing, and would not ask.
+			// Ask even if the client has gone, because its repeated write would change nothing and so would not ask.
+			r.askAboutDuplicate(context.WithoutCancel(ctx), o, user, duplicate)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func (o *Organization) IsManagedByProvider(user *directory.User) bool {
 }
 
 // IsActiveAtProvider reports whether the identity provider manages a user, and has not deactivated them. Only the identity provider
-// can make such a user give up their names.
+// can rename or delete such a user.
 func (o *Organization) IsActiveAtProvider(user *directory.User) bool {
 	return o.IsManagedByProvider(user) && user.IsActiveAtSource()
 }
