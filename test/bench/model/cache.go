@@ -45,6 +45,9 @@ func (c Cache) Backup(ctx context.Context, m *Model, level uint64) (path string,
 	if err = errors.Join(err, c.load(b, path)); err != nil {
 		return "", Counts{}, fmt.Errorf("read the cached model: %w", err)
 	}
+	if b.Now() == 0 && m.Shape.BackfillAge > 0 {
+		fmt.Fprintln(c.Progress, "near its end, the model gets its older sign-ins in one step, which prints nothing for minutes")
+	}
 	began, reported := time.Now(), time.Now()
 	view, err := b.Advance(ctx, c.Clock, func(left time.Duration) {
 		if time.Since(reported) >= progressInterval {
