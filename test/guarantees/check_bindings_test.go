@@ -17,10 +17,13 @@ func (w *world) observeBindings(o *organization, seen *observation) {
 	for b := range stored.GoogleBindings() {
 		seen.storedBindings = append(seen.storedBindings, binding{b.Account, string(b.User)})
 	}
-	seen.accountOf = map[string]string{}
+	seen.accountOf, seen.lastLinkedAccountOf = map[string]string{}, map[string]string{}
 	for user := range stored.AllUsers() {
 		if account := stored.GoogleAccountOf(user); account != "" {
 			seen.accountOf[string(user.ID)] = account
+		}
+		if link := stored.GoogleLinkOf(user.ID); link != nil {
+			seen.lastLinkedAccountOf[string(user.ID)] = link.Subject
 		}
 	}
 }

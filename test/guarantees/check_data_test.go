@@ -50,6 +50,9 @@ func (t *transition) checkErasure() {
 	for id, account := range t.links() {
 		values[id] += strings.Join(account.values(), " ") + account.displayName
 	}
+	if w := t.action.written; w.user != "" && t.organization == t.target && !t.response.isSuccess() {
+		values[w.user] += w.body // The sync log keeps a rejected change as long as the user whom it was for.
+	}
 	if t.isUnattributedRequest() {
 		values[noUser] = t.about.marker.String()
 	}

@@ -414,7 +414,7 @@ func (t *transition) checkSuspensions() {
 		}
 		user := t.before.findBoundUser(id)
 		hasAnswer := t.wasDeclinedAtGoogle(id) || t.isRefusedAccount(newGoogleAssertion(id))
-		if users := t.findUsersOf(t.before, id); len(users) == 1 && len(t.googleIDsOf(t.before, users[0])) == 1 && !hasAnswer {
+		if users := t.findUsersOf(t.before, id); len(users) == 1 && t.hasOnlyGoogleID(users[0], id) && !hasAnswer {
 			user = users[0]
 		}
 		if isActiveAtSource(t.after.findUser(user.id())) {
@@ -424,6 +424,11 @@ func (t *transition) checkSuspensions() {
 			t.succeeded["suspension despite a failed page"]++
 		}
 	}
+}
+
+// hasOnlyGoogleID reports whether a user was known by one account before the action. An ended link to another one leaves a doubt.
+func (t *transition) hasOnlyGoogleID(user object, id string) bool {
+	return len(t.googleIDsOf(t.before, user)) == 1 && slices.Contains([]string{"", id}, t.before.lastLinkedAccountOf[user.id()])
 }
 
 // findFinding returns the last run's findings of one kind, or nil.
@@ -458,7 +463,7 @@ func (t *transition) checkEqualsGoogle() {
 			t.fail(googleSync, "a selected account differs from its user without a finding", "%s, %s: %s %s", id, account.email,
 				mustEncodeJSON(user), mustEncodeJSON(t.after.sync))
 		case isWanted, !isActiveAtSource(user), t.after.isListedAs("loses_access", user.id()):
-		case t.hasDeletedUserOf(id) && t.after.isListedAs("suspended_has_access", user.id()): // A duplicate is left to the next run.
+		case t.isLeftToNextRun(user, id):
 		case account.status != accountActive || ws.selected[id]:
 			t.fail(leavers, "a user whom Google or the selection has dropped is active after a run", "%s", mustEncodeJSON(user))
 		}
@@ -469,10 +474,10 @@ func (t *transition) checkEqualsGoogle() {
 	t.succeeded["Google run that equals the selection"]++
 }
 
-// hasDeletedUserOf reports whether the run has deleted the user to whom an account was bound.
-func (t *transition) hasDeletedUserOf(account string) bool {
+// isLeftToNextRun reports whether a user is the duplicate of an account's user whom this run has deleted, and is reported for that.
+func (t *transition) isLeftToNextRun(user object, account string) bool {
 	old := t.before.findBoundUser(account)
-	return old != nil && t.after.findResource("user", old.id()) == nil
+	return old != nil && t.after.findResource("user", old.id()) == nil && t.after.isListedAs("suspended_has_access", user.id())
 }
 
 // isReported reports whether a finding explains why an account has no active user with its names.
@@ -509,7 +514,7 @@ func (t *transition) checkGroupEqualsGoogle(id string) {
 	}
 	for _, user := range t.after.filterResources("user", isActiveAtSource, fieldIs("source", "scim")) {
 		account, isMember := t.after.accountOf[user.id()], slices.Contains(t.after.members[groups[0].id()], user.id())
-		mayWait := t.after.isListedAs("loses_access", user.id())
+		mayWait := t.after.isListedAs("loses_access", user.id()) || t.isLeftToNextRun(user, account)
 		if account != "" && !mayWait && isMember != truth.hasMember(id, account) {
 			t.fail(googleSync, "a group's members differ from Google's", "%s in %s", user.id(), id)
 		}

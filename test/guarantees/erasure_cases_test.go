@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+
+	"domicile/fsm/state/statetest"
 )
 
 // Dan's account sends a login that is not his user name. A stranger is then refused with that login, and with an ID and an address of
@@ -49,6 +51,36 @@ func TestErasure_findsTheSyncLogOfAUserWhoseRecordWasReused(t *testing.T) {
 		sc.mustRun(do.EraseUser.Spec, nil, user.id())
 		if log := sc.runAsOperator(sc.region, do.ListSyncLog.Spec, nil, sc.id).body; bytes.Contains(log, []byte(address)) {
 			t.Errorf("the sync log has the erased address: %s", log)
+		}
+	})
+}
+
+// Gil leaves, and the identity provider tries too early to give Hal his address and login. That entry in the sync log is about Hal, so
+// once the address has a new holder, Gil's erasure leaves it.
+func TestErasure_keepsARejectedChangeOfAnotherUser(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		domain, byID := sc.domains()[0], scimMapping{(*person).email, (*person).accountID}
+		provision := func(handle int) (*person, string) {
+			p := sc.newPerson(mailbox{sc.handles[handle], domain})
+			sc.next.about = p
+			sc.callSCIM(http.MethodPost, "Users", "", p.scimResource(byID, 0))
+			return p, sc.pickUserOf(p).id()
+		}
+		gil, gilsUser := provision(6)
+		hal, halsUser := provision(7)
+		sc.newSubstep().deactivate(sc.now.findUser(gilsUser))
+		sc.useSAMLByName(domain, (*person).loginName)
+		sc.expectOutcome(gil, "inactive") // Only this refusal ties the login to Gil.
+		gil.employed, hal.mailbox, hal.login = false, gil.mailbox, gil.login
+		sc.next.about = hal
+		sc.callSCIM(http.MethodPut, "Users", halsUser, hal.scimResource(scimMapping{(*person).email, (*person).loginName}, 0))
+		sc.next.removed, hal.employed = gilsUser, false
+		sc.callSCIM(http.MethodDelete, "Users", gilsUser, nil)
+		provision(6)
+		sc.mustRun(do.EraseUser.Spec, nil, gilsUser)
+		if !bytes.Contains(statetest.Decoded(t, sc.region.ledger.FSM.View()), []byte(`"externalId":"`+hal.loginName())) {
+			t.Error("the sync log has lost Hal's rejected change")
 		}
 	})
 }

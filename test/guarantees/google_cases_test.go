@@ -2,6 +2,7 @@ package guarantees
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 )
 
@@ -219,6 +220,31 @@ func TestGoogleRun_asksAboutAUserWhoWasLinkedToAnotherAccountMeanwhile(t *testin
 		sc.runGoogleSync(sc.pickHarmlessFault(), nil)
 		if got := sc.now.findProvisionedUser(bob.accountID()); !isActive(got) || got.id() != user {
 			t.Errorf("Bob's new account has the user %v, want %s", got, user)
+		}
+	})
+}
+
+// Gil signs in with Google until his connection gets another provider. SCIM then gives his user the ID of a recreated account, which is
+// suspended. His user has two IDs, so the run cannot deactivate him, and must say so.
+func TestGoogleRun_reportsASuspendedAccountWhoseUserWasOnceLinkedToAnother(t *testing.T) {
+	t.Parallel()
+	runScript(t, googleSeed, func(sc *stepContext) {
+		domain := sc.people[4].mailbox.domain
+		gil, mapping := sc.newPerson(mailbox{sc.handles[6], domain}), scimMapping{(*person).email, (*person).accountID}
+		sc.newSubstep().withActor(operator).disconnectGoogle()
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPost, "Users", "", gil.scimResource(mapping, 0))
+		sc.setProvider(sc.now.connectionsFor(domain)[0], sc.newGoogleConnectionBody(domain, false))
+		user := sc.newSubstep().signIn(gil)
+		sc.useSAMLByName(domain, (*person).email)
+		gil.account++
+		sc.next.about = gil
+		sc.callSCIM(http.MethodPut, "Users", user, gil.scimResource(mapping, 0))
+		sc.provisionEverybodyFromGoogle()
+		gil.employed, gil.absence = false, accountSuspended
+		sc.runGoogleSync(&googleFault{pageSize: 100}, nil)
+		if !sc.now.isListedAs("suspended_has_access", user) || !slices.Contains(sc.now.sync.getStrings("problems"), "suspended_has_access") {
+			t.Errorf("the run does not report Gil: %s", mustEncodeJSON(sc.now.sync))
 		}
 	})
 }

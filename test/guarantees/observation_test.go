@@ -25,9 +25,10 @@ type observation struct {
 	sync    object              // the sync and its last report; nil if the organization is not connected
 	members map[string][]string // the user IDs in each provisioned group
 	// These fields are set only while it is connected.
-	holds          []object
-	storedBindings []binding
-	accountOf      map[string]string // by user ID; includes the bindings that the ledger derives from an externalId
+	holds               []object
+	storedBindings      []binding
+	accountOf           map[string]string // by user ID; includes the bindings that the ledger derives from an externalId
+	lastLinkedAccountOf map[string]string // by user ID; includes links that have ended
 }
 
 type fact struct{ kind, id, field string }

@@ -80,6 +80,7 @@ type action struct {
 	signIn   *signInAttempt
 	// successor is the person whose values SCIM writes to the chosen user, who was somebody else's.
 	successor *person
+	written   struct{ user, body string } // the user whom a SCIM request changes, and what it sends
 	ownersWord
 
 	agentConnection string                  // through which an agent is connected

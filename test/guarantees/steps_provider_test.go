@@ -58,6 +58,9 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 		predicted = sc.newSubstep().withActor(operator).runPreview(do.DryRunScim.Spec, dryRun)
 	}
 	sc.next = intent
+	if resource == "Users" && method != http.MethodPost && body != nil {
+		sc.next.written.user, sc.next.written.body = id, mustEncodeJSON(body)
+	}
 	actual := sc.withActor(idp).sendAndCheck("SCIM "+method+" "+resource, method+" "+path, body, func() response {
 		return sc.send(sc.region, idp, method, sc.scimPath(path), body)
 	})
