@@ -68,7 +68,7 @@ func (t *transition) checkErasure() {
 			values[users[0].id()] += t.signIn.sent.userName
 		}
 	}
-	if t.isUnattributedRefusal() || t.isRefusalAtPassedOnAddress() {
+	if t.isUnattributedRefusal() {
 		values[noUser] = t.signIn.person.marker.String() + t.signIn.sent.userName
 	}
 	if t.isRefusalOfStranger() {
@@ -133,31 +133,22 @@ func (t *transition) isRefusal() bool {
 	return t.organization == t.target && t.signIn != nil && t.signIn.sent != nil && t.signIn.user == ""
 }
 
-// isUnattributedRefusal reports whether the action is a refused sign-in of a person who has a user, but came with an unlinked account
-// and another address.
+// isUnattributedRefusal reports whether the action is a refused sign-in that nothing ties to its person's user. The account is not
+// linked to that user, and the address is not that user's alone.
 func (t *transition) isUnattributedRefusal() bool {
 	if !t.isRefusal() {
 		return false
 	}
-	users := t.before.filterUsers(t.belongsTo(t.signIn.person))
-	return len(users) > 0 && !slices.ContainsFunc(users, func(user object) bool {
-		return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) ||
-			(t.before.isLinked(account{t.signIn.sent.connection, user.id()}) && t.mayBeLinkedTo(user, t.signIn.sent))
-	})
-}
-
-// isRefusalAtPassedOnAddress reports whether the action is a refused sign-in of a deleted user's person, with an account that was
-// never linked to that user, and an address that has become another user's alias. Nothing says whose entry it is.
-func (t *transition) isRefusalAtPassedOnAddress() bool {
-	if !t.isRefusal() {
+	sent, isOwn := t.signIn.sent, t.belongsTo(t.signIn.person)
+	isLinked := func(user object) bool {
+		return t.before.isLinked(account{sent.connection, user.id()}) && t.mayBeLinkedTo(user, sent)
+	}
+	hasAddress := func(user object) bool { return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) }
+	own, holders := t.before.filterUsers(isOwn), t.before.filterUsers(hasAddress)
+	if slices.ContainsFunc(own, isLinked) {
 		return false
 	}
-	sent, own := t.signIn.sent, t.before.filterUsers(t.belongsTo(t.signIn.person))
-	isRecognizable := func(user object) bool { return user["deleted"] == nil || t.mayBeLinkedTo(user, sent) }
-	hasAlias := func(user object) bool {
-		return primaryEmail(user) != sent.address && slices.Contains(user.getStrings("emails"), sent.address)
-	}
-	return len(own) > 0 && !slices.ContainsFunc(own, isRecognizable) && slices.ContainsFunc(t.before.resources["user"], hasAlias)
+	return len(own) > 0 && len(holders) == 0 || slices.ContainsFunc(holders, func(user object) bool { return !isOwn(user) })
 }
 
 // isRefusalOfStranger reports whether the action is a refused sign-in of a person without a user, whose login is neither their

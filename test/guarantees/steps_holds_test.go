@@ -174,7 +174,9 @@ func (o *organization) mayNotLink(user object, sent *assertion) bool {
 	hasID := func(other object) bool { return sent.externalID() != "" && other["external_id"] == sent.externalID() }
 	others := o.now.filterResources("user", fieldIs("source", "scim"), fieldIsNot("id", user.id()), hasID, isActiveAtSource)
 	hasAccount := func(other object) bool {
-		return slices.ContainsFunc(o.accounts[other.id()], func(a *knownAccount) bool { return a.state == linked && isSameAccount(a.assertion, sent) })
+		return slices.ContainsFunc(o.accounts[other.id()], func(a *knownAccount) bool {
+			return a.state == linked && a.connection == sent.connection && a.subject() == sent.subject()
+		})
 	}
 	blocked := o.now.filterResources("user", fieldIs("blocked", true), fieldIsNot("id", user.id()), hasAccount)
 	return len(others)+len(blocked) > 0 || o.now.belongsToOtherConnection(user, sent.connection) || o.mayBeRefusedAccount(sent)

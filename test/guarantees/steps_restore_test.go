@@ -219,6 +219,8 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "connection": // This field describes the last sign-in, and is not a setting.
 		return c.field == "certificate_switched" && c.after == ""
+	case "webhook": // This field counts what a deleted log stream had missed, and is not a setting.
+		return c.field == "pruned" && c.after == ""
 	case "schema": // Attributes are never removed from a schema.
 		return c.field == "attributes" && len(c.after) > len(c.before)
 	}
