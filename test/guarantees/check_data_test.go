@@ -50,7 +50,7 @@ func (t *transition) checkErasure() {
 	for id, account := range t.links() {
 		values[id] += strings.Join(account.values(), " ") + account.displayName
 	}
-	if w := t.action.written; w.user != "" && t.organization == t.target && !t.response.isSuccess() {
+	if w := t.action.written; w.user != "" && t.organization == t.target && t.response.status == http.StatusConflict {
 		values[w.user] += w.body // The sync log keeps a rejected change as long as the user whom it was for.
 	}
 	if t.isUnattributedRequest() {
@@ -73,6 +73,9 @@ func (t *transition) checkErasure() {
 	}
 	if t.isRefusalOfStranger() {
 		values[noUser] = t.signIn.sent.userName
+	}
+	if t.isEarlyRefusal() {
+		values[noUser] += t.signIn.person.marker.String()
 	}
 	for _, m := range t.markers {
 		marker := m.String()
@@ -145,10 +148,22 @@ func (t *transition) isUnattributedRefusal() bool {
 	}
 	hasAddress := func(user object) bool { return slices.Contains(user.getStrings("emails"), t.signIn.person.email()) }
 	own, holders := t.before.filterUsers(isOwn), t.before.filterUsers(hasAddress)
-	if slices.ContainsFunc(own, isLinked) {
+	if len(own) == 0 || slices.ContainsFunc(own, isLinked) {
 		return false
 	}
-	return len(own) > 0 && len(holders) == 0 || slices.ContainsFunc(holders, func(user object) bool { return !isOwn(user) })
+	isAnothers := func(user object) bool { return !isOwn(user) && user["deleted"] == nil }
+	return !slices.ContainsFunc(own, hasAddress) || slices.ContainsFunc(holders, isAnothers)
+}
+
+// isEarlyRefusal reports whether the action is a refused sign-in of a person who has no user yet, at another user's address. The
+// erasure of the user whom they get later cannot tell that the entry is theirs.
+func (t *transition) isEarlyRefusal() bool {
+	if !t.isRefusal() || len(t.before.filterUsers(t.belongsTo(t.signIn.person))) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(t.before.allUsers(), func(user object) bool {
+		return slices.Contains(user.getStrings("emails"), t.signIn.person.email())
+	})
 }
 
 // isRefusalOfStranger reports whether the action is a refused sign-in of a person without a user, whose login is neither their

@@ -175,7 +175,7 @@ func (o *organization) mayNotLink(user object, sent *assertion) bool {
 	others := o.now.filterResources("user", fieldIs("source", "scim"), fieldIsNot("id", user.id()), hasID, isActiveAtSource)
 	hasAccount := func(other object) bool {
 		return slices.ContainsFunc(o.accounts[other.id()], func(a *knownAccount) bool {
-			return a.state == linked && a.connection == sent.connection && a.subject() == sent.subject()
+			return a.state == linked && a.connection == sent.connection && a.issuer == sent.issuer && a.subject() == sent.subject()
 		})
 	}
 	blocked := o.now.filterResources("user", fieldIs("blocked", true), fieldIsNot("id", user.id()), hasAccount)

@@ -151,7 +151,8 @@ func (sc *stepContext) undoRestore(restored object, before *observation) {
 		sc.fail(previews, "an undo was rejected", "%s", restored["undo"])
 	}
 	for _, c := range diffFacts(before.facts, sc.now.facts) {
-		if !mayRemainAfterUndo(c, before, sc.now, temporary) && !lostOnlySignInGroups(c, before, sc.now) &&
+		wasCountOfDeletedStream := c.kind == "webhook" && c.field == "pruned" && between.findResource(c.kind, c.id) == nil
+		if !wasCountOfDeletedStream && !mayRemainAfterUndo(c, before, sc.now, temporary) && !lostOnlySignInGroups(c, before, sc.now) &&
 			!sc.endedWithProvider(c, before, between) &&
 			!(followsFromEndedMemberships(c, unconfirmed) && sc.now.countUsersWithMoreAccess(before) == 0) {
 			sc.fail(previews, "the undo did not restore "+c.kind+" "+c.field, "%v; restore: %s; undo: %s", c,
@@ -219,8 +220,6 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 		return c.field == "created_by" && c.before != "" && c.after != ""
 	case "connection": // This field describes the last sign-in, and is not a setting.
 		return c.field == "certificate_switched" && c.after == ""
-	case "webhook": // This field counts what a deleted log stream had missed, and is not a setting.
-		return c.field == "pruned" && c.after == ""
 	case "schema": // Attributes are never removed from a schema.
 		return c.field == "attributes" && len(c.after) > len(c.before)
 	}
