@@ -75,7 +75,8 @@ func (r scrapedRegion) scrapeNow() scrape {
 			}
 		}
 		if started, ok := s[node.Name][startTime]; ok {
-			s[node.Name][uptime] = float64(time.Now().Unix()) - started
+			// Whole seconds would give a node that has just started a negative uptime.
+			s[node.Name][uptime] = float64(time.Now().UnixMilli())/1000 - started
 		}
 	}
 	return s
