@@ -225,6 +225,7 @@ func TestArchitecture(t *testing.T) {
 		"libraries":   codebase.checkLibraryImports,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapIteration,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
+		"fake clock":               codebase.checkFakeClocks,
 		"no init, no skip":         codebase.checkNoInitsOrSkips,
 		"machine-specific strings": codebase.checkNoMachineSpecificStrings,
 	} {
@@ -606,6 +607,21 @@ func (c codebase) checkNoInitsOrSkips() {
 func isTestingParam(x ast.Expr) bool {
 	name, ok := x.(*ast.Ident)
 	return ok && slices.Contains([]string{"t", "b", "f", "tb"}, name.Name)
+}
+
+// checkFakeClocks reports direct calls of synctest.Test. Examples are exempt, because users copy them out of this module.
+func (c codebase) checkFakeClocks() {
+	for _, f := range c.files {
+		if matchesAnyPattern(f.pkg, []string{"test/fakeclock", "deploy/examples/..."}) {
+			continue
+		}
+		ast.Inspect(f.tree, func(n ast.Node) bool {
+			if s, ok := n.(*ast.SelectorExpr); ok && types.ExprString(s) == "synctest.Test" {
+				c.reportViolation(n, "use fakeclock.Test, because synctest.Test can crash the race detector")
+			}
+			return true
+		})
+	}
 }
 
 // machineSpecific matches strings that are specific to one developer's setup: package registry hosts and absolute paths

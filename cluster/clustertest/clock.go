@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
+
+	"domicile/test/fakeclock"
 )
 
 // OnFakeClock runs a test on the fake clock of testing/synctest. Other tests cannot delay that clock, so OnFakeClock
@@ -19,5 +20,5 @@ func OnFakeClock(t *testing.T, test func(*testing.T)) {
 			t.Errorf("panic: %v", p)
 		}
 	}()
-	synctest.Test(t, test)
+	fakeclock.Test(t, test)
 }

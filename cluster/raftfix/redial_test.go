@@ -5,7 +5,8 @@ import (
 	"os"
 	"syscall"
 	"testing"
-	"testing/synctest"
+
+	"domicile/test/fakeclock"
 )
 
 func TestRetryOnBrokenConn_doesNotRetryOtherErrors(t *testing.T) {
@@ -18,7 +19,7 @@ func TestRetryOnBrokenConn_doesNotRetryOtherErrors(t *testing.T) {
 		"a timeout":                    {[]error{os.ErrDeadlineExceeded, nil}, 1},
 	}
 	for name, test := range tests {
-		synctest.Test(t, func(t *testing.T) {
+		fakeclock.Test(t, func(t *testing.T) {
 			attempts := 0
 			_ = retryOnBrokenConn(func() error {
 				attempts++

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
+
+	"domicile/test/fakeclock"
 )
 
 func TestExitCause_isReportedOnlyByNextStart(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		for _, recorded := range exitCauses {
 			bench := newFixture(t)
 			wantReported := func(want ExitCause) {
@@ -48,7 +49,7 @@ func TestExitCause_doesNotWaitForHungFileSystem(t *testing.T) {
 }
 
 func TestExitCause_doesNotCountAsData(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		bench := newFixture(t)
 		if _, _, err := LoadNodeFile(bench.dir, bench.id); err != nil {
 			t.Fatal(err)

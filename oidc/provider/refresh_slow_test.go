@@ -4,11 +4,11 @@ package provider
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/test/fakeclock"
 )
 
 func TestRefresh_needsFewCommandsFor24000Issuers(t *testing.T) {
@@ -21,7 +21,7 @@ func TestRefresh_isNotDelayedBy24000HangingProviders(t *testing.T) {
 
 // Below level 17, each rejected issuer costs the ledger a search. The issuers are stored as soon as the level rises.
 func TestRefresh_rarelyWritesToFullLedgerBelowLevel17(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level16, directory.MaxProviders+200)
 		if commands, _ := f.mustRefresh(); commands > 2*directory.MaxProviders+storeConcurrency {
 			t.Errorf("%d commands for %d documents", commands, 2*directory.MaxProviders)

@@ -17,6 +17,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
+	"domicile/test/fakeclock"
 )
 
 // fleet is a region with many issuers, on the fake clock of a synctest bubble. As the transport of its nodes, it also
@@ -149,7 +150,7 @@ func (f *fleet) assertKnowsKey(node *Client, want string) {
 
 // testRefreshOfUnchangedProviders checks the cost of a refresh, and that its fetch times reach a node that starts later.
 func testRefreshOfUnchangedProviders(t *testing.T, level uint64, size, maxCommands int) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, level, size)
 		f.mustRefresh()
 		time.Sleep(metadataRefreshAge)
@@ -186,7 +187,7 @@ func TestRefresh_writesEachFetchTimeBelowLevel17(t *testing.T) {
 
 // testRefreshDuringOutage checks that a withdrawn key is dropped in time, although nearly all other identity providers hang.
 func testRefreshDuringOutage(t *testing.T, size int) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level17, size)
 		f.mustRefresh()
 		follower := f.startNode()
@@ -215,7 +216,7 @@ func testRefreshDuringOutage(t *testing.T, size int) {
 func TestRefresh_isNotDelayedByHangingProviders(t *testing.T) { testRefreshDuringOutage(t, 400) }
 
 func TestRefresh_storesEveryRotatedKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level17, 200)
 		f.mustRefresh()
 		follower := f.startNode()
@@ -233,7 +234,7 @@ func TestRefresh_storesEveryRotatedKey(t *testing.T) {
 }
 
 func TestRefresh_repeatsFailedWritesWithoutFetching(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level17, 3)
 		f.SetBeforeApplyHook(func(command.Command) error { return context.DeadlineExceeded })
 		f.mustRefresh()
@@ -246,7 +247,7 @@ func TestRefresh_repeatsFailedWritesWithoutFetching(t *testing.T) {
 }
 
 func TestRefresh_dropsUnusedIssuersOnceThereAreMany(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level17, 3)
 		for _, step := range []struct{ unused, want int }{{10, 13}, {maxUnusedProviders, 3}} {
 			f.MustApplyMany("", step.unused, func(i int) command.Payload {
@@ -261,7 +262,7 @@ func TestRefresh_dropsUnusedIssuersOnceThereAreMany(t *testing.T) {
 }
 
 func TestRun_limitsCacheByNumberOfConnections(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		f := newFleet(t, command.Level17, 3)
 		var providers []*Provider
 		for i := range 3 + spareProviders + 1 {
@@ -278,7 +279,7 @@ func TestRun_limitsCacheByNumberOfConnections(t *testing.T) {
 }
 
 func TestForEachPaced_limitsConcurrentCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		var calls atomic.Int64

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"domicile/fsm/command"
@@ -14,6 +13,7 @@ import (
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
+	"domicile/test/fakeclock"
 )
 
 // spyLedger is a test ledger that records the commands that are proposed to it.
@@ -339,7 +339,7 @@ func (ll leaderlessLedger) Propose(ctx context.Context, c command.Command) (comm
 // dropped.
 func TestRecorder_flushWaitsForLeader(t *testing.T) {
 	for timeout, want := range map[time.Duration]int{time.Minute: 1, time.Second: 0} {
-		synctest.Test(t, func(t *testing.T) {
+		fakeclock.Test(t, func(t *testing.T) {
 			s := newSpyLedger(t, "acme")
 			r := NewRecorder(leaderlessLedger{s}, time.Now, nil)
 			r.Add("acme", failureRow(1))
@@ -357,7 +357,7 @@ func TestRecorder_flushWaitsForLeader(t *testing.T) {
 
 // Run flushes periodically, and a final Flush writes the remaining data.
 func TestRecorder_flushesInBackground(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		s := newSpyLedger(t, "acme")
 		createToken(s, "acme", "one")
 		r := NewRecorder(s, time.Now, nil)

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"domicile/internal/seal"
+	"domicile/test/fakeclock"
 	"domicile/test/wait"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -121,7 +121,7 @@ func TestScheduler_newLeaderRunsJobsImmediately(t *testing.T) {
 }
 
 func TestScheduler_longRunDoesNotDelayNextRun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
 		const interval = 15 * time.Minute
 		c := New(Deps{Viewer: newTestEnv(t), IsLeader: func() bool { return true }, Metrics: NewMetrics(prometheus.NewRegistry())})
 		ctx, cancel := context.WithCancel(t.Context())
