@@ -12,7 +12,6 @@ import (
 )
 
 func TestFounder_concurrentAndRepeatedCallsFoundOneRegion(t *testing.T) {
-	t.Parallel()
 	c, founder := startUnfounded(t, 3, func(context.Context) error { return nil })
 	first := inspectUntil(t, c, founder, 0, func(s cluster.FoundingStatus) bool { return s.Objection == "" })
 	var founded atomic.Int64

@@ -32,7 +32,6 @@ func inspectUntil(t *testing.T, c *clustertest.Cluster, f *cluster.Founder, i in
 }
 
 func TestFounder_isRejected(t *testing.T) {
-	t.Parallel()
 	c, founder := startUnfounded(t, 1, func(context.Context) error { return errors.New("there are backups") })
 	host := c.Addresses()[0]
 	status := inspectUntil(t, c, founder, 0, func(s cluster.FoundingStatus) bool { return s.Objection == "there are backups" })

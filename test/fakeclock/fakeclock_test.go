@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// With synctest.Test in place of Test, the race detector crashes here.
+// With synctest.Test in place of Test, the race detector usually crashes here.
 func TestFakeClock_firesTimersFromManyGoroutinesAtOnce(t *testing.T) {
 	Test(t, func(t *testing.T) {
 		start := time.Now()
