@@ -2,7 +2,7 @@ apiVersion: v2
 name: domicile
 description: One region of Domicile
 type: application
-version: 0.42.0
-appVersion: v0.42
+version: 0.43.0
+appVersion: v0.43
 # The StatefulSet's persistentVolumeClaimRetentionPolicy is unknown before 1.23.
 kubeVersion: ">=1.23.0-0"
