@@ -34,7 +34,9 @@ const everything = "..."
 
 // serviceImports lists what every service may import besides its own subpackages: domain types, commands, views and
 // shared utilities. Services import each other only where importTable says so, and never cluster or the root package of fsm.
-var serviceImports = []string{"fsm/directory", "fsm/command", "fsm/state", "internal/...", "authserver", "mail", "text"}
+var serviceImports = []string{
+	"fsm/directory", "fsm/command", "fsm/levels", "fsm/state", "service/...", "internal/...", "authserver", "mail", "text",
+}
 
 // importTable maps each package to the packages of this module that it may import. It does not apply to test files. A
 // package without a row inherits its parent's row.
@@ -45,24 +47,26 @@ var importTable = map[string][]string{
 	"internal/idp":     {},
 	"internal/ui":      {"internal/message"},
 
-	"fsm":           {"fsm/command", "fsm/feed", "fsm/dedup", "fsm/state", "fsm/wire", "fsm/directory"},
+	"fsm":           {"fsm/command", "fsm/feed", "fsm/dedup", "fsm/levels", "fsm/state", "fsm/wire", "fsm/directory"},
 	"fsm/directory": {"internal/idp", "internal/message", "internal/seal"},
-	"fsm/wire":      {},
+	"fsm/levels":    {},
+	"fsm/wire":      {"fsm/levels"},
 	"fsm/tree":      {"fsm/directory"},
 	"fsm/dedup":     {"fsm/directory"},
-	"fsm/record":    {"fsm/directory", "fsm/wire"},
-	"fsm/command":   {"fsm/directory", "fsm/record", "fsm/wire", "internal/seal"},
+	"fsm/record":    {"fsm/directory", "fsm/levels", "fsm/wire"},
+	"fsm/command":   {"fsm/directory", "fsm/levels", "fsm/record", "fsm/wire", "internal/seal"},
 	"fsm/packed":    {"fsm/directory", "fsm/tree", "fsm/wire"},
-	"fsm/state":     {"fsm/directory", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire"},
+	"fsm/state":     {"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
+	"service":    serviceImports,
 	"authserver": {"fsm/directory", "internal/..."},
 	"mail":       {"fsm/directory", "internal/..."},
 	"text":       {"fsm/directory", "internal/message"},
 
 	"cluster": {
 		"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state",
-		"fsm/wire", "fsm/directory", "internal/...",
+		"fsm/levels", "fsm/wire", "fsm/directory", "internal/...",
 	},
 	"cluster/peer":      {"fsm/command", "fsm/wire", "internal/seal"},
 	"cluster/agreement": {},
@@ -76,11 +80,11 @@ var importTable = map[string][]string{
 	"scim/patch":    {"scim/schema", "scim/filter"},
 	"scim/simulate": {"internal/pause", "internal/seal"},
 	// googlesync is a SCIM client inside the node, so that there is only one way to provision users.
-	"scim/googlesync": append([]string{"admin/ledger", "oidc/match", "scim", "scim/schema"}, serviceImports...),
+	"scim/googlesync": append([]string{"oidc/match", "scim", "scim/schema"}, serviceImports...),
 
 	"oidc": append([]string{"oidc/..."}, serviceImports...),
 
-	"events": append([]string{"events", "admin/disclosure", "admin/ledger", "admin/paging", "fsm/feed"}, serviceImports...),
+	"events": append([]string{"events", "fsm/feed"}, serviceImports...),
 
 	// admin uses scim/schema to build a user's SCIM resource when the IdP takes over that user. It uses oidc/match,
 	// which only reads a view, to check links. The API also manages backups, the feed and webhooks.
@@ -91,11 +95,11 @@ var importTable = map[string][]string{
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
 	"console": {
-		"admin", "admin/...", "events", "httpapi/openapi", "oidc", "oidc/match", "fsm/directory", "internal/...", "text",
+		"admin", "admin/...", "events", "httpapi/openapi", "oidc", "oidc/match", "service/...", "fsm/directory", "internal/...", "text",
 	},
 	"httpapi": {
 		"httpapi/...", "console", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory",
-		"internal/...", "authserver", "mail", "text",
+		"service/...", "internal/...", "authserver", "mail", "text",
 	},
 	"httpapi/limit": {},
 
@@ -171,6 +175,7 @@ var deterministic = map[string][]string{
 	"fsm/directory":    {"golang.org/x/text"},
 	"internal/idp":     {},
 	"fsm":              {"github.com/hashicorp/raft"},
+	"fsm/levels":       {},
 	"fsm/wire":         {},
 	"fsm/record":       {},
 	"fsm/command":      {},

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // describeAPI converts an API to the form in which it is returned, which omits the secret.

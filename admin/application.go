@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/disclosure"
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/disclosure"
+	"domicile/service/ledger"
 )
 
 // toAPIApplication converts an application to its API form, which omits the secret.

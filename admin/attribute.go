@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/disclosure"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/scim/schema"
+	"domicile/service/disclosure"
 )
 
 // listAttributes returns the attributes that an organization's users can have, and the recipients of each attribute.

@@ -10,12 +10,12 @@ import (
 
 	"domicile/admin/auditfile"
 	"domicile/admin/connection"
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 // listAuditLog returns a page of the audit log of an organization or of the region, newest first. Rows that are evicted

@@ -1,9 +1,9 @@
 package admin
 
 import (
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // Authorize implements api.Runner. It checks the caller's permissions on every call, whether the call comes from the

@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -41,7 +42,7 @@ func (s *Service) downloadBackup(ctx context.Context, call api.Call, _ api.None)
 		if err := w.Close(); err != nil {
 			return fmt.Errorf("cannot finish sending the backup: %w", err)
 		}
-		if view.Level() < command.Level5 {
+		if view.Level() < levels.V0_5 {
 			return nil
 		}
 		// The backup is valid even if it cannot be recorded in the ledger. At worst, the operator gets an unnecessary

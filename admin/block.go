@@ -5,12 +5,12 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // setBlocked returns the method that blocks or unblocks a user.

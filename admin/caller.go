@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // ResolveSessionCaller returns the caller for a user who is signed in to the console. A break-glass or root session can

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"domicile/admin/connection"
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // FindPlan returns the plan that applies to an organization. The caller must be allowed to read the organization.

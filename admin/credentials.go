@@ -3,12 +3,12 @@ package admin
 import (
 	"context"
 
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // listCredentials returns a page of an organization's local credentials (passkeys and recovery codes), sorted by email

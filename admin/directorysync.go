@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"domicile/admin/input"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // syncStep is a state transition in an organization's request to enable directory sync (SCIM).

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // failureFinder decides which organizations need the operator's attention, for every list and for the overview.

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"domicile/admin/access"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/oidc/match"
+	"domicile/service/paging"
 )
 
 // question is a held sign-in, or an unconfirmed user. Owners see and answer both alike.

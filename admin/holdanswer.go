@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -268,7 +269,7 @@ func (s *Service) previewAnswer(call api.Call, view *state.View, answer command.
 
 // checkLevel25 keeps a preview from running a command that the ledger would not accept yet.
 func checkLevel25(view *state.View) error {
-	if view.Level() < command.Level25 {
+	if view.Level() < levels.V0_42 {
 		return directory.Unavailable(time.Second, nil, "this region is being upgraded; try again once every node runs the new release")
 	}
 	return nil

@@ -13,11 +13,12 @@ import (
 	"domicile/admin/connection"
 	"domicile/admin/importer"
 	"domicile/admin/input"
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // importBatch imports one batch of an organization's data from another service. Rows that cannot be imported are
@@ -31,7 +32,7 @@ func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportP
 		if err != nil {
 			return err
 		}
-		if view.Level() < command.Level8 || s.deps.Resources == nil {
+		if view.Level() < levels.V0_11 || s.deps.Resources == nil {
 			return directory.Unavailable(5*time.Second, nil,
 				"cannot import until all nodes in the region are upgraded to this release")
 		}

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/disclosure"
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/disclosure"
+	"domicile/service/ledger"
 )
 
 const (

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // maxCascadeRounds limits how many times a cascading revocation rescans the keys. A rescan finds keys that were created

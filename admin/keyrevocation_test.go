@@ -8,6 +8,7 @@ import (
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -55,7 +56,7 @@ func (k *keyChain) assertChainRevoked(t *testing.T) {
 var cascade = api.KeyRevocation{Cascade: true}
 
 func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		k := newKeyChain(t, level)
 		got := apitest.Run(t, k.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", k.first.ID)).Descendants
 		if len(got) != 3 || got[0].ID != k.child.ID || got[1].Creator != "key:"+k.child.ID ||
@@ -74,9 +75,9 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 }
 
 func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		k := newKeyChain(t, level)
-		k.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+		k.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID))
 		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
@@ -87,7 +88,7 @@ func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
 }
 
 func TestRevokeKey_cascadesOnlyWithinScope(t *testing.T) {
-	k := newKeyChain(t, command.MaxLevel)
+	k := newKeyChain(t, levels.Max)
 	apitest.WantRejected(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.child.ID), directory.KindNotFound, "",
 		cascade)
 	apitest.WantRejected(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.first.ID),
@@ -100,7 +101,7 @@ func TestRevokeKey_cascadesOnlyWithinScope(t *testing.T) {
 }
 
 func TestRevokeKey_cascadesToConcurrentlyCreatedKeys(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		k := newKeyChain(t, level)
 		child, deletions := k.newCallWithKey(t, k.child), 0
 		k.Ledger.SetBeforeApplyHook(func(c command.Command) error {
@@ -131,7 +132,7 @@ func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
 }
 
 func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
-	k := newKeyChain(t, command.MaxLevel)
+	k := newKeyChain(t, levels.Max)
 	child := k.newCallWithKey(t, k.child)
 	k.runBeforeNextCommand(command.KindCreateKey, func() error {
 		k.Ledger.MustApply(directory.OrganizationID(k.org), &command.DeleteKey{ID: directory.KeyID(k.child.ID)})
@@ -141,7 +142,7 @@ func TestCreateKey_failsIfCreatorIsRevokedConcurrently(t *testing.T) {
 }
 
 func TestCreateKey_limitsNumberOfRecordedCreators(t *testing.T) {
-	k := newKeyChain(t, command.MaxLevel)
+	k := newKeyChain(t, levels.Max)
 	last := k.grandchild
 	for range 3 * directory.MaxKeys {
 		next := apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, last), creatorKey)

@@ -6,12 +6,12 @@ import (
 	"strconv"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // convertUsers atomically converts users from manually managed to IdP-managed, or the reverse. The error is KindInvalid

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 // listLinkedAccounts returns a page of an organization's linked accounts, sorted by connection and subject.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
+	"domicile/service/paging"
 )
 
 // maxCheckedLinks limits the work for one page of suspect links. Few links are suspect, so a page could otherwise take a scan of

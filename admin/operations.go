@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // Operations returns the handlers for all of this package's API operations, including those of the access, connection,

@@ -10,12 +10,12 @@ import (
 
 	"domicile/admin/connection"
 	"domicile/admin/input"
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // Values of the scim_token_mode field.

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"domicile/admin/connection"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
+	"domicile/service/paging"
 )
 
 // listOrganizations returns a page of the organizations that the caller can access. An organization that is created or deleted

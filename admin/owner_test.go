@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -164,7 +165,7 @@ var currentMappings = api.AccessFields{
 }
 
 func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		for name, r := range newOwnerChangeRequests(t) {
 			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
 				f := newOwnersFixture(t, level)
@@ -193,7 +194,7 @@ func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
 }
 
 func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		f := newOwnersFixture(t, level)
 		admin := newCallWithAuthority(api.Administrator, f.org)
 		team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
@@ -225,7 +226,7 @@ func TestOwners_concurrentlyPromotedOwnerIsProtected(t *testing.T) {
 		command.KindConvertUsers: newConvertUsersRequest("invited", "member-id"),
 		command.KindChangeGrants: newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
 	} {
-		f := newOwnersFixture(t, command.MaxLevel)
+		f := newOwnersFixture(t, levels.Max)
 		f.runBeforeNextCommand(kind, func() error {
 			f.mustApply(&command.ChangeGrants{Put: []command.Grant{{User: "member-id", Role: directory.RoleOwner}}})
 			return nil
@@ -238,14 +239,14 @@ func TestOwners_concurrentlyPromotedOwnerIsProtected(t *testing.T) {
 }
 
 func TestDeleteUser_administratorsCannotErase(t *testing.T) {
-	f := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, levels.Max)
 	apitest.WantRejected(t, f.harness, api.Do.DeleteUser, newCallWithAuthority(api.Administrator, f.org, "member-id"),
 		directory.KindForbidden, "", api.UserDeletion{Erase: true})
 	apitest.Run(t, f.harness, api.Do.DeleteUser, apitest.AsOwner(f.org, "member-id"), api.UserDeletion{Erase: true})
 }
 
 func TestOwners_operatorCanChangeOwners(t *testing.T) {
-	f := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, levels.Max)
 	f.Ledger.SetBeforeApplyHook(func(sent command.Command) error {
 		if sent.ProtectOwners {
 			t.Errorf("the operator's %s command has ProtectOwners set", sent.Payload.Kind())
@@ -256,7 +257,7 @@ func TestOwners_operatorCanChangeOwners(t *testing.T) {
 }
 
 func TestOwners_signInMethodsAreProtected(t *testing.T) {
-	f := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, levels.Max)
 	var root api.Patch[api.OrganizationChange]
 	if err := root.UnmarshalJSON([]byte(`{"root":{"email":"root@acme.example"}}`)); err != nil {
 		t.Fatal(err)
@@ -332,7 +333,7 @@ func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
 }
 
 func TestKeys_teamPermissionsAllowAssigningOwnerRole(t *testing.T) {
-	f := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, levels.Max)
 	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(f,
 		f.newKeyCaller("teams:write")); err != nil {
 		t.Error(err)
@@ -343,7 +344,7 @@ func TestKeys_teamPermissionsAllowAssigningOwnerRole(t *testing.T) {
 }
 
 func TestTakeOverGroups_requiresOwnerToReplaceOwnerGroup(t *testing.T) {
-	f := newOwnersFixture(t, command.MaxLevel)
+	f := newOwnersFixture(t, levels.Max)
 	f.mustApply(&command.DeleteGroup{ID: "board"})
 	f.mustApply(&command.CreateGroup{
 		ID: "board-2", Source: directory.SourceSCIM,

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"domicile/admin/access"
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/service/ledger"
 )
 
 // Preview runs operations on a temporary copy of the ledger, and counts who has lost access through them (invariant 20). Counting

@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -61,13 +62,13 @@ func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 
 // A region that an older release restored can still be in quiet mode during its upgrade.
 func TestEndQuiet_makesSnapshotDueForWebhooksAtEveryLevel(t *testing.T) {
-	for _, level := range []uint64{command.Level14, command.Level16, command.Level17, command.Level18} {
+	for _, level := range []uint64{levels.V0_19, command.Level16, command.Level17, command.Level18} {
 		endQuietModeAndExpectSnapshots(t, newRestoredRegionWithWebhooks(t, level))
 	}
 }
 
 func TestEndQuiet_makesSnapshotDueForWebhookWhoseCursorMovesMeanwhile(t *testing.T) {
-	h := newRestoredRegionWithWebhooks(t, command.Level14)
+	h := newRestoredRegionWithWebhooks(t, levels.V0_19)
 	h.runBeforeNextCommand(command.KindAckWebhook, func() error {
 		for w := range h.Ledger.FSM.View().Webhooks() {
 			h.Ledger.MustApply("", &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: directory.EventPosition{Seq: w.Cursor.Seq + 1}})

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 func toAPIRole(r *directory.Role) api.Role {

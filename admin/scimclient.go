@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // toAPISCIMClient converts a client to its API form, which omits the secret. The client's access tokens are listed

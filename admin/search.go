@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/message"
+	"domicile/service/paging"
 	"domicile/text"
 )
 

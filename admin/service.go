@@ -14,7 +14,6 @@ import (
 	"domicile/admin/brand"
 	"domicile/admin/connection"
 	"domicile/admin/importer"
-	"domicile/admin/ledger"
 	"domicile/admin/move"
 	"domicile/admin/recovery"
 	"domicile/admin/residency"
@@ -27,6 +26,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // Deps holds the dependencies of a Service. All fields are required except DNS, Others, Backups, Resources, Webhooks,

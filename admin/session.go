@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // causeRevoked is the cause recorded in the audit log when a session is ended through the console or the API.

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 func toAPISettings(s *directory.Settings) api.Settings {

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // The outcomes of a sign-in.

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
+	"domicile/service/paging"
 )
 
 // syncOutcomeNames holds the API name of each outcome.

@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"domicile/admin/access"
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 	"domicile/text"
 )
 

@@ -5,11 +5,11 @@ import (
 	"context"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // updateUser changes a user's display name, email address or active state. The error is KindForbidden if the user is an

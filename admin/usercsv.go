@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"domicile/admin/access"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // userSheetRow is a user in a CSV file. It has no attributes, so there is nothing to withhold.

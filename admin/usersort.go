@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"domicile/admin/access"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 const (

@@ -7,6 +7,7 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 // levelInterval is the time between checks of the ledger's level.
@@ -25,7 +26,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 		case <-ticker.C:
 		}
 		current := n.fsm.View().Level()
-		if current >= command.MaxLevel {
+		if current >= levels.Max {
 			return // The level never decreases.
 		}
 		if term, _ := n.leadership.establishedTerm(); term == 0 {
@@ -34,7 +35,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 		level, laggard := n.supportedLevel(ctx)
 		if level <= current {
 			if laggard != blocked {
-				n.logger.Info("new features are disabled until every node supports them", "level", command.MaxLevel,
+				n.logger.Info("new features are disabled until every node supports them", "level", levels.Max,
 					"waiting_for", laggard)
 			}
 			blocked = laggard
@@ -48,7 +49,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 // supportedLevel returns the highest level that every node supports. If that is lower than this binary's highest level,
 // it also returns the name of a node that is holding the level back.
 func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string) {
-	level = command.MaxLevel
+	level = levels.Max
 	for _, server := range n.members.servers() {
 		if server.ID == n.self.ID {
 			continue

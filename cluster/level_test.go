@@ -8,6 +8,7 @@ import (
 	"domicile/cluster/clustertest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // The level is raised only when every node reports support for it, because a node that is down may come back with an
@@ -18,7 +19,7 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 		c.WaitReady()
 		risen := func() bool {
 			for _, n := range c.Running() {
-				if c.Node(n).Status().Level != command.MaxLevel {
+				if c.Node(n).Status().Level != levels.Max {
 					return false
 				}
 			}
@@ -30,13 +31,13 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 		// SupportedLevel directly to see whether a later release would raise it.
 		leader, down := c.WaitForLeader(), c.Followers()[0]
 		c.Kill(down)
-		if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= command.MaxLevel || laggard != c.Name(down) {
+		if level, laggard := c.Node(leader).SupportedLevel(t.Context()); level >= levels.Max || laggard != c.Name(down) {
 			t.Errorf("with %s down, SupportedLevel() = %d, %q", c.Name(down), level, laggard)
 		}
 		c.Start(down)
 		clustertest.Eventually(t, "the restarted node supports the level", func() bool {
 			level, _ := c.Node(c.WaitForLeader()).SupportedLevel(t.Context())
-			return level == command.MaxLevel
+			return level == levels.Max
 		}, nil)
 	})
 }
@@ -48,7 +49,7 @@ func TestLevel_commandsWaitForRequiredLevel(t *testing.T) {
 		c.WaitReady()
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
-		if err := c.Node(0).AwaitLevel(ctx, command.MaxLevel+1); directory.KindOf(err) != directory.KindUnavailable {
+		if err := c.Node(0).AwaitLevel(ctx, levels.Max+1); directory.KindOf(err) != directory.KindUnavailable {
 			t.Errorf("waiting for a future level: %v", err)
 		}
 		// The level is raised shortly after the cluster is bootstrapped. The write waits until then.

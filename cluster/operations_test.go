@@ -13,8 +13,8 @@ import (
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // logRecorder collects the log lines that an operator would see, which are those at info level and above.
@@ -143,7 +143,7 @@ func TestLiveness_logsEachChangeOnce(t *testing.T) {
 		c.WaitReady()
 		leader, down := c.WaitForLeader(), c.Followers()[0]
 		clustertest.Eventually(t, "the level raise is logged", func() bool {
-			return len(lines.find("proposed raising the region's feature level", fmt.Sprint("level=", command.MaxLevel))) > 0
+			return len(lines.find("proposed raising the region's feature level", fmt.Sprint("level=", levels.Max))) > 0
 		}, nil)
 		before := len(lines.find())
 		c.Kill(down)

@@ -8,8 +8,8 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -42,7 +42,7 @@ func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wir
 	health := s.node.health()
 	w.Uint(s.node.raft.LastIndex())
 	w.Uint(health.Seq)
-	w.Uint(command.MaxLevel)
+	w.Uint(levels.Max)
 	w.Text(health.Version)
 	w.Uint(uint64(health.Certificate.Unix()))
 	w.Uint(health.DiskFree)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"domicile/cluster/peer"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/pause"
 )
 
@@ -52,7 +52,7 @@ func (n *Node) trackReadiness(ctx context.Context) {
 // is down.
 func (n *Node) awaitSupportedLevel(ctx context.Context) bool {
 	deadline := time.Now().Add(maxLevelWait)
-	for n.fsm.View().Level() < command.MaxLevel {
+	for n.fsm.View().Level() < levels.Max {
 		callCtx, cancel := context.WithTimeout(ctx, memberTimeout)
 		supported, _ := n.supportedLevel(callCtx)
 		cancel()

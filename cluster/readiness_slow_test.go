@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"domicile/cluster/clustertest"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 func TestReady_newRegionStartsAtMaxLevel(t *testing.T) {
@@ -18,7 +18,7 @@ func TestReady_newRegionStartsAtMaxLevel(t *testing.T) {
 				if c.Node(node).CheckReady() != nil {
 					continue
 				}
-				if level := c.Node(node).Status().Level; level != command.MaxLevel {
+				if level := c.Node(node).Status().Level; level != levels.Max {
 					t.Fatalf("node %d of %d is ready at level %d", node, size, level)
 				}
 				ready++

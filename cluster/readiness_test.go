@@ -10,8 +10,8 @@ import (
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -66,7 +66,7 @@ func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 			}
 		}
 		c.WaitReady()
-		if level := c.Node(c.WaitForLeader()).Status().Level; level == command.MaxLevel {
+		if level := c.Node(c.WaitForLeader()).Status().Level; level == levels.Max {
 			t.Errorf("the level rose to %d, so nothing was tested", level)
 		}
 	})

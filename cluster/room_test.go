@@ -7,8 +7,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -40,7 +40,7 @@ func TestRoom_needsMajorityOfVotersUpAndNotFull(t *testing.T) {
 }
 
 func TestRoom_refusalsBeginAtLevel25(t *testing.T) {
-	for level, want := range map[uint64]bool{command.Level24: false, command.Level25: true} {
+	for level, want := range map[uint64]bool{levels.V0_41: false, levels.V0_42: true} {
 		n := &Node{fsm: fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, level).FSM}
 		n.room.lacksRoom.Store(true)
 		if got := n.RefusesGrowth(); got != want {

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/clustertest"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -52,7 +52,7 @@ func (w *world) forkState(m *machine, variant uint64) {
 	stateMachine := m.node().FSM()
 	var before, after bytes.Buffer
 	must(stateMachine.View().WriteSnapshot(&before))
-	changed, err := state.Restore(&before, stateMachine.View().Identity(), command.MaxLevel)
+	changed, err := state.Restore(&before, stateMachine.View().Identity(), levels.Max)
 	must(err)
 	changed.PutLatestBackup(&directory.Backup{At: 1, Seq: variant})
 	must(changed.Publish().WriteSnapshot(&after))

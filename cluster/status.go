@@ -14,8 +14,8 @@ import (
 
 	"domicile/cluster/peer"
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // maxReadyAge is how long a node stays ready after the leader last confirmed its state.
@@ -224,7 +224,7 @@ func (n *Node) CheckReady() error {
 	if n.members.joining.Load() { // The node is not ready until clearJoining has cleared this flag.
 		return errNotCaughtUp
 	}
-	if level := n.fsm.View().Level(); level < command.MaxLevel && !n.readiness.levelSettled.Load() {
+	if level := n.fsm.View().Level(); level < levels.Max && !n.readiness.levelSettled.Load() {
 		return fmt.Errorf("waiting for the feature level to be raised from %d", level)
 	}
 	return nil

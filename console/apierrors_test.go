@@ -31,8 +31,8 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 			}
 		}
 		return true
-	}, "*.go", "../admin/access/*.go", "../admin/*.go", "../admin/ledger/*.go",
-		"../admin/paging/*.go", "../admin/disclosure/*.go", "../admin/connection/*.go", "../admin/input/*.go",
+	}, "*.go", "../admin/access/*.go", "../admin/*.go", "../service/ledger/*.go",
+		"../service/paging/*.go", "../service/disclosure/*.go", "../admin/connection/*.go", "../admin/input/*.go",
 		"../fsm/directory/*.go", "../events/webhook/*.go", "../internal/saml/metadata.go",
 		"../internal/saml/certificate.go", "../internal/saml/der.go",
 		"../fsm/access.go", "../fsm/invitation.go", "../fsm/lifecycle.go", "../fsm/lossrestore.go",

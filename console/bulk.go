@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/ui"
+	"domicile/service/ledger"
 )
 
 // maxBulkItems limits the selection of a bulk action. It is the size of the largest page of a list.

@@ -7,12 +7,12 @@ import (
 	"io"
 	"net/http"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/export"
 	"domicile/internal/printable"
+	"domicile/service/ledger"
 )
 
 // ExportPage offers all of an organization's data as a ZIP file, which is served at the page's path plus ".zip".

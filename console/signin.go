@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"domicile/admin/paging"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
+	"domicile/service/paging"
 )
 
 var signInPages = []Page{

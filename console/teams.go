@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 var teamPages = []Page{

@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // NewestQuery selects a page of events for the console.

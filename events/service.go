@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // Service reads the event feed. It is safe for concurrent use. Its errors are of type *directory.Error.

@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/test/fakeclock"
@@ -114,7 +115,7 @@ func TestList_requiresSnapshotAfterDeletionEventExpires(t *testing.T) {
 	if err := l.FSM.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
+	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), levels.Max)
 	if err != nil || restored.Publish().Feed().DroppedUpTo != l.FSM.View().Feed().DroppedUpTo {
 		t.Errorf("a snapshot of the ledger lacks the position: %v", err)
 	}

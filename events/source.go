@@ -3,8 +3,8 @@ package events
 import (
 	"context"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 
 	"domicile/internal/api"
@@ -21,7 +21,7 @@ func (s *Service) getFeedSource(ctx context.Context, call api.Call, _ api.None) 
 	if err != nil {
 		return api.EventSource{}, err
 	}
-	if view.Level() < command.Level8 {
+	if view.Level() < levels.V0_11 {
 		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "",
 			"some nodes in the region have not been upgraded to this release yet")
 	}

@@ -6,6 +6,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -16,7 +17,7 @@ func TestGetFeedSource_isUnavailableDuringUpgrade(t *testing.T) {
 	if _, err := New(l).getFeedSource(t.Context(), api.Call{}, api.None{}); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("during the upgrade: %v", err)
 	}
-	l.MustApply("", &command.RaiseLevel{Level: command.Level8})
+	l.MustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	if source, err := New(l).getFeedSource(t.Context(), api.Call{}, api.None{}); err != nil || source.Region != "us" ||
 		source.Cluster != "one" || source.Missing {
 		t.Errorf("afterwards: %+v, %v", source, err)

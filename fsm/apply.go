@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 )
@@ -338,8 +339,8 @@ func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
 }
 
 func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Error) {
-	if r.Level > command.MaxLevel {
-		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", r.Level, command.MaxLevel))
+	if r.Level > levels.Max {
+		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", r.Level, levels.Max))
 	}
 	if r.Level <= tx.state.Level() {
 		return command.Result{Version: tx.state.Level()}, nil
@@ -349,7 +350,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	}
 	// Record the bootstrap time only for a new ledger, which jumps from level 1 to level 9 or higher in one step. An
 	// upgraded ledger starts at the level of its previous release, and its bootstrap time is unknown.
-	if tx.state.Level() == command.Level1 && r.Level >= command.Level9 {
+	if tx.state.Level() == levels.First && r.Level >= command.Level9 {
 		tx.state.SetBootstrappedAt(tx.now)
 	}
 	from := tx.state.Level()
@@ -358,7 +359,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 		tx.recordKeyCreators()
 	}
 	tx.state.SetLevel(r.Level)
-	if reaches(command.Level5) {
+	if reaches(levels.V0_5) {
 		tx.state.BeginFeed(tx.seq)
 	}
 	if reaches(command.Level10) {
@@ -373,7 +374,7 @@ func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Erro
 	if reaches(command.Level16) {
 		tx.storeFactsFromAuditLogs()
 	}
-	if reaches(command.Level25) {
+	if reaches(levels.V0_42) {
 		for o := range tx.state.Organizations() {
 			tx.state.QueueSignInBacklog(o)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 	"domicile/internal/seal"
@@ -21,7 +22,7 @@ import (
 // and the generator that produced the entries.
 func newRandomRegion(t testing.TB, seed uint64, entries int) (*FSM, *generator) {
 	f, gen := newFSM(t), newGenerator(seed)
-	gen.level = command.MaxLevel
+	gen.level = levels.Max
 	gen.favorConnections = seed%2 == 1
 	gen.without = map[command.Kind]bool{command.KindDeleteOrganization: true}
 	for i := range entries {
@@ -123,7 +124,7 @@ func TestImportArchive_reproducesOrganization(t *testing.T) {
 
 // dryRunArchiveImport performs a dry run of importing an archive into an empty region.
 func dryRunArchiveImport(t testing.TB, id directory.OrganizationID, archive []byte) (result command.Result, view *state.View) {
-	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: command.MaxLevel}})
+	_, view = DryRun(newFSM(t).View(), command.Command{Payload: &command.RaiseLevel{Level: levels.Max}})
 	for _, p := range buildArchiveImportCommands(archive) {
 		result, view = DryRun(view, command.Command{Organization: id, Payload: p})
 	}
@@ -134,7 +135,7 @@ func dryRunArchiveImport(t testing.TB, id directory.OrganizationID, archive []by
 // imported.
 func TestImportArchive_ignoresRegionRecords(t *testing.T) {
 	s := state.New(testIdentity)
-	s.SetLevel(command.MaxLevel)
+	s.SetLevel(levels.Max)
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for i, owner := range []directory.OrganizationID{"", "other", "acme"} {
 		state.Keys.Put(s, &directory.Key{Organization: owner, Hash: directory.Hash{byte(i)}})
@@ -167,7 +168,7 @@ func FuzzImportArchive(f *testing.F) {
 			if err := view.WriteSnapshot(&snapshot); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := state.Restore(&snapshot, testIdentity, command.MaxLevel); err != nil {
+			if _, err := state.Restore(&snapshot, testIdentity, levels.Max); err != nil {
 				t.Errorf("the snapshot cannot be restored after the import: %v", err)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -17,7 +18,7 @@ const eventCreated = "organization.created"
 // organization's audit log, or to the region's log if the command has no organization. Only administrative changes are
 // audited; provisioning and sign-ins have their own logs.
 func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditChange) {
-	if tx.state.Level() >= command.Level2 {
+	if tx.state.Level() >= levels.V0_2 {
 		tx.auditRow = &directory.AuditRow{Event: event, Subject: subject, Detail: detail, Changes: changes}
 	}
 }
@@ -70,7 +71,7 @@ func (tx *txn) writeAuditRow() {
 // auditedAddress returns the caller's IP address if the actor is one of the organization's users or API keys. The operator's address is
 // not the organization's business, and no erasure could find that of a break-glass account or a setup link.
 func (tx *txn) auditedAddress(o *state.Organization) string {
-	if tx.address == "" || tx.state.Level() < command.Level25 {
+	if tx.address == "" || tx.state.Level() < levels.V0_42 {
 		return ""
 	}
 	if id, ok := strings.CutPrefix(tx.actor, directory.ActorUserPrefix); ok && o.UserIncludingDeleted(directory.ResourceID(id)) != nil {

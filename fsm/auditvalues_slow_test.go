@@ -7,13 +7,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // The region has its own audit log. When an organization is deleted, that log records who deleted it and when, and
 // keeps the row for a year.
 func TestRegionAudit_keepsDeletionRecordsForOneYear(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	l.withAcme(1)
 	l.mustApplyChangeAs("operator", "", &command.PutSettings{SettingsFields: command.SettingsFields{RequestRate: 50}})
 	l.mustApplyChangeAs("key:1", "", &command.PutRole{ID: "auditor", RoleFields: directory.RoleFields{Name: "Auditor"}})

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // mustApplyChangeAs applies a command as the given actor, and fails the test unless the command changes something.
@@ -33,7 +34,7 @@ func formatAuditRow(row *directory.AuditRow) string {
 // audited.
 func TestAudit_recordsOldAndNewValues(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	l.withAcme(1)
 	person := func(name string) command.UserFields {
 		f := testUserFields(7, true)
@@ -78,7 +79,7 @@ func TestAudit_recordsOldAndNewValues(t *testing.T) {
 
 func TestAudit_recordsOrganizationSettingChanges(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	l.withAcme(0)
 	l.mustApplyChangeAs("user:1", "acme", &command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme Corporation", Domains: []string{"acme.example"}, Profile: directory.ProfileInterop,

@@ -14,6 +14,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -135,7 +136,7 @@ func BenchmarkIsolation_directory(b *testing.B) {
 func BenchmarkIsolation_sessions(b *testing.B) {
 	for _, size := range []int{10_000, 100_000} {
 		l := newBenchSessionLedger(b, size)
-		l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+		l.applyBenchCommand(&command.RaiseLevel{Level: levels.Max})
 		benchApply(b, l, fmt.Sprint("end-", size), &command.EndSessions{All: true})
 
 		state.Applications.Put(l.fsm.state, &directory.Application{ID: "app", ApplicationFields: directory.ApplicationFields{
@@ -156,7 +157,7 @@ func BenchmarkIsolation_sessions(b *testing.B) {
 func BenchmarkIsolation_erasure(b *testing.B) {
 	const users, rows, frequentInterval = 10_000, 1_000_000, 200
 	l := newBenchLedger(b, users)
-	l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+	l.applyBenchCommand(&command.RaiseLevel{Level: levels.Max})
 	o, _ := l.fsm.state.WritableOrganization(benchOrganization)
 	for i := range rows {
 		user := i % users
@@ -177,7 +178,7 @@ func BenchmarkIsolation_erasure(b *testing.B) {
 // BenchmarkIsolation_transfers measures the last steps of an import, a deletion, and a restore or a move.
 func BenchmarkIsolation_transfers(b *testing.B) {
 	l := newBenchLedger(b, 0)
-	l.applyBenchCommand(&command.RaiseLevel{Level: command.MaxLevel})
+	l.applyBenchCommand(&command.RaiseLevel{Level: levels.Max})
 	l.applyBenchCommand(&command.PutTeam{ID: "team", TeamFields: directory.TeamFields{Name: "Team"}, NameKey: "team"})
 	const usersPerBatch = 80
 	batch := func(n int) command.Payload {

@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -56,7 +57,7 @@ func (l *ledger) encodeBenchEntries(n, size int, payload func(i int) command.Pay
 func newBenchLedger(b *testing.B, users int) *ledger {
 	l := newLedger(b)
 	l.now = testEpoch
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	l.mustApply("organization-00000000-0000-0000-0000", &command.CreateOrganization{})
 	l.applyEntries(l.encodeBenchEntries(users, 64, func(i int) command.Payload { return benchUserCommand(i) }))
 	return l
@@ -171,7 +172,7 @@ func BenchmarkRestore(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := state.Restore(bytes.NewReader(snapshot.Bytes()), l.fsm.identity, command.MaxLevel); err != nil {
+		if _, err := state.Restore(bytes.NewReader(snapshot.Bytes()), l.fsm.identity, levels.Max); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -8,13 +8,14 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 // A brand is written only if the expected version matches and the limits are met. It is included in archives, but not
 // in test copies.
 func TestBrand_isValidatedAndArchived(t *testing.T) {
-	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, levels.Max)
 	ledger.MustApply("acme", &command.CreateOrganization{
 		OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"},
 	})
@@ -42,7 +43,7 @@ func TestBrand_isValidatedAndArchived(t *testing.T) {
 		if err := view.WriteArchive(&archive, o, purpose); err != nil {
 			t.Fatal(err)
 		}
-		if arrived, err := state.ReadArchive(&archive, "acme", command.MaxLevel); err != nil ||
+		if arrived, err := state.ReadArchive(&archive, "acme", levels.Max); err != nil ||
 			arrived.Brand().BrandFields != want {
 			t.Errorf("purpose %d: %v", purpose, err)
 		}

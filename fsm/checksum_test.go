@@ -7,12 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 func TestChecksum_startsAtLevel9(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
 	if !seen[state.Checksum{}] {
 		t.Error("a ledger at level 8 has a checksum, which the release for that level cannot read")
@@ -29,7 +30,7 @@ func TestChecksum_startsAtLevel9(t *testing.T) {
 	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)
+	restored, err := state.Restore(&snapshot, testIdentity, levels.Max)
 	if err != nil || restored.Checksum() != l.fsm.View().Checksum() {
 		t.Errorf("the snapshot lost the checksum: %v", err)
 	}

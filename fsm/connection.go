@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -54,7 +55,7 @@ func putConnection(tx *txn, o *state.Organization, p *command.PutConnection) (co
 // notifyConnectionChange emails the organization's owner when a connection is changed directly, without a connection
 // request.
 func (tx *txn) notifyConnectionChange(id directory.ConnectionID, changes ...string) {
-	if len(changes) > 0 && tx.state.Level() >= command.Level2 {
+	if len(changes) > 0 && tx.state.Level() >= levels.V0_2 {
 		tx.enqueueMessage(directory.Message{
 			Kind: directory.MessageConnection, Subject: string(id), Detail: strings.Join(changes, ", "),
 		})
@@ -178,7 +179,7 @@ func invalidateSessionsAndLinks(tx *txn, o *state.Organization, old, next *direc
 // the audit log. If a different algorithm was pinned before, the owner is notified, because no administrator requested
 // the change.
 func pinSignInAlgorithm(tx *txn, o *state.Organization, connection *directory.Connection, algorithm string) {
-	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < command.Level2 {
+	if algorithm == "" || algorithm == connection.Algorithm || tx.state.Level() < levels.V0_2 {
 		return
 	}
 	if connection.Algorithm != "" {

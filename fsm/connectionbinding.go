@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -23,7 +24,7 @@ func (tx *txn) noteChangeOnRequest(o *state.Organization, id directory.Connectio
 		if request.Connection == id && request.State.IsEditable() {
 			noted := *request
 			noted.NoteChange(old, next)
-			if tx.state.Level() >= command.Level25 {
+			if tx.state.Level() >= levels.V0_42 {
 				noted.NoteRemovedCertificates(old, next)
 			}
 			state.ConnectionRequests.Put(o, &noted)

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -218,7 +219,7 @@ func activateConnectionRequest(tx *txn, o *state.Organization, request *director
 		return directory.Errorf(directory.KindConflict, "saml",
 			"the connection's protocol has changed since the request was saved; save the request again")
 	}
-	if old == nil && tx.state.Level() >= command.Level25 {
+	if old == nil && tx.state.Level() >= levels.V0_42 {
 		next.Tested = request.Tested // An existing connection may have got other credentials since the request's test.
 	}
 	writeConnection(tx, o, old, next)

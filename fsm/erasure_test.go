@@ -13,6 +13,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/state/statetest"
 )
@@ -148,7 +149,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 		},
 	} {
-		for _, level := range []uint64{command.Level10, command.MaxLevel} {
+		for _, level := range []uint64{command.Level10, levels.Max} {
 			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) { checkErasure(t, level, erase) })
 		}
 	}
@@ -421,7 +422,7 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 
 func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
 	const address = "marker@acme.example"
-	for level, wantRows := range map[uint64]int{command.Level13: 1, command.Level14: 0} {
+	for level, wantRows := range map[uint64]int{command.Level13: 1, levels.V0_19: 0} {
 		l := newLedgerAt(t, level)
 		before := l.now
 		l.logRefusal(address, before)

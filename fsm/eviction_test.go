@@ -6,10 +6,11 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestRaiseLevel_outdatesAnEarlierRequestWhoseAuditRowsWereEvicted(t *testing.T) {
-	l := newLedgerAt(t, command.Level14)
+	l := newLedgerAt(t, levels.V0_19)
 	l.mustApply("acme", newPutConnectionRequestCommand("evicted", "first"))
 	var version uint64
 	for i := range directory.MaxAuditRows {

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // eventsAfter returns the events after a position. It omits events that report the creation or update of a user or
@@ -77,7 +78,7 @@ func TestFeed_reportsEffectsOfJoiningGroup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t)
-			l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+			l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 			l.withAcme(4)
 			l.applyAsProvider(createStaffGroupCommand("staff", 2))
 			for _, p := range c.before {

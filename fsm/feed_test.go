@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/test/tier"
 )
@@ -190,11 +191,11 @@ func TestFeed_reproducesState(t *testing.T) {
 			f := newFSM(t)
 			gen := newGenerator(seed)
 			m := newMirror()
-			gen.level = []uint64{command.Level5, command.MaxLevel}[seed%2]
+			gen.level = []uint64{levels.V0_5, levels.Max}[seed%2]
 			for i := range tier.Count(150, 400) {
 				data, commands := gen.nextEntry(f.View())
 				apply(t, f, uint64(i+1), data)
-				if f.View().Level() < command.Level5 {
+				if f.View().Level() < levels.V0_5 {
 					continue
 				}
 				if m.at.Seq == 0 { // start from a snapshot
@@ -248,7 +249,7 @@ func TestFeed_handlesMappingChangeAfterGroupDeletion(t *testing.T) {
 //   - erased users
 func TestFeed_reproducesStateInRareCases(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	m := newMirror()
 	l.withAcme(3)
 	l.applyAsProvider(createStaffGroupCommand("staff", 3))

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // These tests find the fields of User and Group by reflection, so a new field fails them until every place handles it.
@@ -88,7 +89,7 @@ func assertSameFields[T any](t *testing.T, place string, got, want *T, except ..
 
 func newLedgerAtMaxLevel(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	return l.withAcme(0)
 }
 

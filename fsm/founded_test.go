@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -17,12 +18,12 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	}
 
 	l.now += 1_000_000
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	var snapshot bytes.Buffer
 	if err := l.fsm.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, testIdentity, command.MaxLevel)
+	restored, err := state.Restore(&snapshot, testIdentity, levels.Max)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,7 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 		t.Errorf("the restored ledger was founded at %d, want %d", got, founded)
 	}
 
-	for level := uint64(command.Level2); level < command.Level9; level++ {
+	for level := uint64(levels.V0_2); level < command.Level9; level++ {
 		upgraded := newLedger(t)
 		upgraded.mustApply("", &command.RaiseLevel{Level: level})
 		upgraded.mustApply("", &command.RaiseLevel{Level: command.Level9})

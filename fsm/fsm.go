@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 )
@@ -187,7 +188,7 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 	if f.halted != nil {
 		return errors.Join(f.halted, in.Close())
 	}
-	restored, err := state.Restore(in, f.identity, command.MaxLevel)
+	restored, err := state.Restore(in, f.identity, levels.Max)
 	if err != nil {
 		return errors.Join(err, in.Close())
 	}
@@ -200,7 +201,7 @@ func (f *FSM) Restore(in io.ReadCloser) error {
 // VerifySnapshot reads a snapshot into a separate state and checks that its records are consistent. It is used to verify
 // backups.
 func VerifySnapshot(in io.Reader, identity state.Identity, depth state.CheckDepth) (*state.View, error) {
-	restored, err := state.Restore(in, identity, command.MaxLevel)
+	restored, err := state.Restore(in, identity, levels.Max)
 	if err != nil {
 		return nil, err
 	}

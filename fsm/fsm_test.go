@@ -15,6 +15,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/test/tier"
 )
@@ -114,7 +115,7 @@ func TestApplyBatch_haltsOnInvalidEntry(t *testing.T) {
 		return e.Encode()
 	}
 	unknown := append(binary.AppendUvarint(nil, 1000), good.Encode()[1:]...)
-	level := l.newCommand("", &command.RaiseLevel{Level: command.MaxLevel + 1})
+	level := l.newCommand("", &command.RaiseLevel{Level: levels.Max + 1})
 	entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: l.now, Commands: [][]byte{unknown}}
 	for name, c := range map[string]struct {
 		data []byte

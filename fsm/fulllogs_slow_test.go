@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // busyLedger writes so much to an organization that every log and the feed overflow, and erases people in between.
@@ -114,7 +115,7 @@ func (l *busyLedger) step() {
 func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 	t.Parallel()
 	const path = "testdata/full_logs_14.digests"
-	l := newBusyLedger(t, command.Level14)
+	l := newBusyLedger(t, levels.V0_19)
 	var got strings.Builder
 	for i := range 480 {
 		if l.step(); i%20 == 19 {
@@ -134,7 +135,7 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 // formats and keys of all logs.
 func TestFullLogs_areEqualOnUpgradedAndLoadedNodes(t *testing.T) {
 	t.Parallel()
-	l := newBusyLedger(t, command.Level14)
+	l := newBusyLedger(t, levels.V0_19)
 	var loaded *FSM
 	for i := range 320 {
 		if i == 190 {

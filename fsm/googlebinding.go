@@ -3,11 +3,12 @@ package fsm
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 func (tx *txn) storesGoogleBindings(o *state.Organization) bool {
-	return tx.state.Level() >= command.Level25 && state.GoogleSyncs.Count(o) > 0
+	return tx.state.Level() >= levels.V0_42 && state.GoogleSyncs.Count(o) > 0
 }
 
 // canBindGoogleAccount reports whether a binding would replace no stored one.

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestDeleteUser_takesNoReleasedAddressForAGoogleIDFromLevel21(t *testing.T) {
@@ -62,7 +63,7 @@ func TestDeleteUser_remembersAnErasedGoogleIDFromLevel22(t *testing.T) {
 }
 
 func TestDeleteUser_keepsOutTheLinkedAccountOfAUserWithAManagedIDFromLevel24(t *testing.T) {
-	for level, want := range map[uint64]bool{command.Level23: false, command.Level24: true} {
+	for level, want := range map[uint64]bool{command.Level23: false, levels.V0_41: true} {
 		l := newLedger(t).withAcme(0)
 		l.mustApply("", &command.RaiseLevel{Level: level})
 		l.mustApply("acme", &command.PutConnection{

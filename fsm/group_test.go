@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name must be
@@ -23,7 +24,7 @@ func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 		return &command.UpdateGroup{ID: id, Fields: &fields}
 	}
 	l.mustApply("acme", create("a", "1"))
-	l.mustApply("", &command.RaiseLevel{Level: command.Level2})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_2})
 	l.mustReject("acme", create("b", "2"), directory.KindConflict)
 	l.mustApply("", &command.RaiseLevel{Level: command.Level3})
 	l.mustApply("acme", create("b", "2"))

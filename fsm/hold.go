@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -146,7 +147,7 @@ func allowTakeover(tx *txn, o *state.Organization, _ *command.AllowTakeover) (co
 
 // checkJustInTimeDuplicates rejects a SCIM user for whom a just-in-time user exists. The SCIM service then takes that user over.
 func (tx *txn) checkJustInTimeDuplicates(o *state.Organization, c *command.CreateUser) *directory.Error {
-	if tx.state.Level() < command.Level25 || c.Source != directory.SourceSCIM || !tx.isFromProvider() {
+	if tx.state.Level() < levels.V0_42 || c.Source != directory.SourceSCIM || !tx.isFromProvider() {
 		return nil
 	}
 	if users := o.JustInTimeUsersNamed(c.UserNameKey, c.Emails); len(users) > 0 {

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func createInvitedUserCommand(i int) *command.CreateUser {
@@ -13,7 +14,7 @@ func createInvitedUserCommand(i int) *command.CreateUser {
 
 func TestImport(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.withAcme(1)
 	messages := l.fsm.View().MessageCount()
 	result := l.mustApply("acme", &command.Import{Steps: []command.Payload{

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // hour is one hour in ledger time, which counts microseconds.
@@ -21,7 +22,7 @@ func (l *ledger) newKeyCommand(id directory.KeyID, n int, kind directory.KeyKind
 
 func TestKeys(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("acme", l.newKeyCommand("a", 1, directory.KeyAPI))
 	l.mustReject("acme", l.newKeyCommand("b", 1, directory.KeyAPI), directory.KindConflict)
 	l.mustReject("acme", l.newKeyCommand("a", 2, directory.KeyAPI), directory.KindConflict)
@@ -67,7 +68,7 @@ func TestKeys(t *testing.T) {
 // A console link can be opened only once. A setup link can be opened any number of times.
 func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("", l.newKeyCommand("once", 1, directory.KeyConsoleLink))
 	end := l.fsm.View().Timestamp() + 12*hour
 	l.mustApply("", &command.OpenKey{ID: "once", Expires: end})
@@ -89,7 +90,7 @@ func TestOpenKey_onlySetupLinksAreReusable(t *testing.T) {
 // Creating a key fails once the limit is reached. Expired keys do not count toward the limit.
 func TestKeys_enforceLimit(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	for i := range directory.MaxKeys {
 		l.mustApply("acme", l.newKeyCommand(directory.KeyID(fmt.Sprint(i)), i, directory.KeyAPI))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -56,7 +57,7 @@ func newLedgerAtLevel(t *testing.T, level uint64, users int) *ledger {
 }
 
 func TestLastSignIn_outlastsTheLogAndLeavesTheUserUnchanged(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level25, 2)
+	l := newLedgerAtLevel(t, levels.V0_42, 2)
 	before, _ := l.organization("acme").User(userID(0))
 	l.signInLater(0, 1)
 	at := l.signInLater(0, 2)
@@ -73,7 +74,7 @@ func TestLastSignIn_outlastsTheLogAndLeavesTheUserUnchanged(t *testing.T) {
 }
 
 func TestLastSignIn_isFilledFromTheLogInBoundedSteps(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level24, 4)
+	l := newLedgerAtLevel(t, levels.V0_41, 4)
 	first := l.signInLater(0, 0)
 	l.signInLater(3, 1)
 	l.mustApply("acme", createUserCommand(4))
@@ -93,7 +94,7 @@ func TestLastSignIn_isFilledFromTheLogInBoundedSteps(t *testing.T) {
 		}
 	}
 	check()
-	l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 	check()
 	newer = l.signInLater(3, 5000)
 	if check(); !l.fsm.View().HasExpiredRecords(l.now) {
@@ -114,7 +115,7 @@ func TestLastSignIn_isFilledFromTheLogInBoundedSteps(t *testing.T) {
 }
 
 func TestLastSignIn_isTheSameFromASearchAndFromAScanOfTheLog(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level24, 3)
+	l := newLedgerAtLevel(t, levels.V0_41, 3)
 	l.signInLater(0, 0)
 	want := []directory.Time{l.signInLater(0, 1), l.signInLater(1, 2), 0}
 	o := l.organization("acme")
@@ -127,7 +128,7 @@ func TestLastSignIn_isTheSameFromASearchAndFromAScanOfTheLog(t *testing.T) {
 }
 
 func TestLastSignIn_isFilledForFewOrganizationsInEachEntry(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level24, 0)
+	l := newLedgerAtLevel(t, levels.V0_41, 0)
 	for i := range 40 {
 		slug := fmt.Sprint("org-", i)
 		l.mustApply(directory.OrganizationID(slug), &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
@@ -135,7 +136,7 @@ func TestLastSignIn_isFilledForFewOrganizationsInEachEntry(t *testing.T) {
 		}})
 	}
 	before := l.organization("org-9")
-	if l.mustApply("", &command.RaiseLevel{Level: command.Level25}); l.organization("org-9") != before {
+	if l.mustApply("", &command.RaiseLevel{Level: levels.V0_42}); l.organization("org-9") != before {
 		t.Error("raising the level copied an organization")
 	}
 	l.mustApply("org-9", &command.DeleteOrganization{})
@@ -150,11 +151,11 @@ func TestLastSignIn_arrivesWithArchivesOfAnyLevelButNotWithTestCopies(t *testing
 		reason  directory.ArrivalKind
 		purpose state.ArchivePurpose
 	}{
-		{command.Level24, directory.ArrivalMoved, state.ForSameHost},
-		{command.Level24, directory.ArrivalRestored, state.ForRestore},
-		{command.Level25, directory.ArrivalMoved, state.ForAnotherRegion},
-		{command.Level25, directory.ArrivalRestored, state.ForRestore},
-		{command.Level25, directory.ArrivalCopied, state.ForTestCopy},
+		{levels.V0_41, directory.ArrivalMoved, state.ForSameHost},
+		{levels.V0_41, directory.ArrivalRestored, state.ForRestore},
+		{levels.V0_42, directory.ArrivalMoved, state.ForAnotherRegion},
+		{levels.V0_42, directory.ArrivalRestored, state.ForRestore},
+		{levels.V0_42, directory.ArrivalCopied, state.ForTestCopy},
 	} {
 		source := newLedgerAtLevel(t, test.level, 2)
 		want, isCopy := source.signInLater(0, 1), test.reason == directory.ArrivalCopied
@@ -164,7 +165,7 @@ func TestLastSignIn_arrivesWithArchivesOfAnyLevelButNotWithTestCopies(t *testing
 		}
 		l := newLedger(t)
 		l.now = source.now + 1
-		l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 		part := directory.PartIDOf(archive.Bytes())
 		l.mustApply("acme", &command.StagePart{ID: part, Content: archive.String()})
 		l.mustApply("acme", &command.Arrive{Reason: test.reason, Parts: []directory.PartID{part}})
@@ -173,12 +174,12 @@ func TestLastSignIn_arrivesWithArchivesOfAnyLevelButNotWithTestCopies(t *testing
 			want = 0
 		}
 		l.wantLastSignIn(0, want, false)
-		l.wantLastSignIn(1, 0, test.level == command.Level25 && !isCopy)
+		l.wantLastSignIn(1, 0, test.level == levels.V0_42 && !isCopy)
 	}
 }
 
 func TestLastSignIn_isKeptForADeletedUserUntilErasure(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level25, 1)
+	l := newLedgerAtLevel(t, levels.V0_42, 1)
 	at := l.signInLater(0, 1)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 	l.wantLastSignIn(0, at, true)
@@ -190,7 +191,7 @@ func TestLastSignIn_isKeptForADeletedUserUntilErasure(t *testing.T) {
 }
 
 func TestLastSignIn_ofBreakGlassAccountIsNotTheRootUsers(t *testing.T) {
-	for _, level := range []uint64{command.Level24, command.Level25} {
+	for _, level := range []uint64{levels.V0_41, levels.V0_42} {
 		l := newLedgerAtLevel(t, level, 0)
 		setBreakGlass := func(address string) {
 			fields := command.OrganizationFields(l.organization("acme").Record().OrganizationFields)
@@ -212,7 +213,7 @@ func TestLastSignIn_ofBreakGlassAccountIsNotTheRootUsers(t *testing.T) {
 }
 
 func TestRepairTime_setsLastSignInsBack(t *testing.T) {
-	l := newLedgerAtLevel(t, command.Level25, 2)
+	l := newLedgerAtLevel(t, levels.V0_42, 2)
 	real := l.signInLater(0, 1)
 	l.jumpAhead(directory.StartOfDay(100))
 	l.signInLater(1, 2)

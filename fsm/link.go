@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -97,7 +98,7 @@ func (tx *txn) applySignInLink(o *state.Organization, cmd *command.OpenSession) 
 	if cmd.Link.Account.Recorded || link.Subject != cmd.Subject {
 		next := *link
 		next.Subject, next.Account = cmd.Subject, cmd.Link.Account
-		if tx.state.Level() >= command.Level25 && cmd.Link.Evidence == directory.EvidenceExternalID {
+		if tx.state.Level() >= levels.V0_42 && cmd.Link.Evidence == directory.EvidenceExternalID {
 			next.Evidence = cmd.Link.Evidence
 		}
 		state.Links.Put(o, &next)

@@ -6,6 +6,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -143,7 +144,7 @@ func (c *lossCauseFinder) findInMappings(user *directory.User, lost *directory.L
 	if c.before == nil {
 		before := c.o.AccessHistory()
 		c.before, c.facts = directory.NewRules(before[len(before)-1]), c.o
-		if c.tx.state.Level() >= command.Level25 {
+		if c.tx.state.Level() >= levels.V0_42 {
 			c.facts = withAllTeams{c.o}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func newGroupCommand(name string, members ...directory.ResourceID) *command.CreateGroup {
@@ -160,7 +161,7 @@ func TestKeepTeams_respectsLimitsOnTeamsAndMappings(t *testing.T) {
 }
 
 func TestKeepTeams_usesPreparationAndKeepsGroupThatArrivesAfterIt(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	l.mustApply("acme", newGroupCommand("staff", userID(0)))
 	tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
 	change := tw.newCommand("acme", l.switchModeCommand(directory.AccessManual, true))
@@ -174,7 +175,7 @@ func TestKeepTeams_usesPreparationAndKeepsGroupThatArrivesAfterIt(t *testing.T) 
 }
 
 func TestPutAccess_lossNamesGroupEvenIfTeamRecordIsDeleted(t *testing.T) {
-	for level, want := range map[uint64]directory.LossCause{command.Level24: directory.LossRules, command.Level25: directory.LossMapping} {
+	for level, want := range map[uint64]directory.LossCause{levels.V0_41: directory.LossRules, levels.V0_42: directory.LossMapping} {
 		l := newLedgerAt(t, level)
 		l.mustApply("acme", newGroupCommand("eng", userID(0)))
 		l.mustApply("acme", newGroupCommand("sales", userID(1)))

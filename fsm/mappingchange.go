@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -39,7 +40,7 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 	p := *payload.(*command.PutAccess)
 	p.Convert = nil
 	source, ok := tx.state.Organization(tx.organizationID)
-	if !ok || tx.state.Level() < command.Level25 { // Below that level, the cause of one user's loss can depend on another's grant.
+	if !ok || tx.state.Level() < levels.V0_42 { // Below that level, the cause of one user's loss can depend on another's grant.
 		return nil
 	}
 	o, _ := tx.writableOrganization()

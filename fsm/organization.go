@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -141,7 +142,7 @@ func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
 	// Republish regardless of who currently receives the feed. An application may have copied the data with an API key
 	// or webhook that has since been replaced.
 	withheldChanged := tx.state.Level() >= command.Level10 && !slices.Equal(old.Withheld, next.Withheld)
-	if tx.state.Level() < command.Level8 ||
+	if tx.state.Level() < levels.V0_11 ||
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return
 	}
@@ -168,7 +169,7 @@ func haveDisclosedAttributesChanged(user *directory.User, old, next *directory.O
 // sendEnrollmentLinks emails an enrollment link to the root user if their email address has changed, and to each new
 // break-glass address.
 func sendEnrollmentLinks(tx *txn, old, next *directory.Organization) {
-	if tx.state.Level() < command.Level2 {
+	if tx.state.Level() < levels.V0_2 {
 		return
 	}
 	if next.RootEmail != "" && next.RootEmail != old.RootEmail {

@@ -5,13 +5,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // Suspending an organization ends all of its sessions in the same command. Afterward, only owners can sign in. Resuming
 // the organization restores access. Both changes appear in the audit log.
 func TestUpdateOrganization_suspensionEndsSessions(t *testing.T) {
 	l := newSessionLedger(t, 2)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
 	l.mustApply("acme", &command.CreateUser{ID: "guest", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: "guest@elsewhere.example", UserNameKey: "guest@elsewhere.example",

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/test/tier"
 )
 
@@ -68,7 +69,7 @@ func TestRollBack_discardsCommandWrites(t *testing.T) {
 		plain := newFSM(t)
 		disturbed := newFSM(t)
 		gen := newGenerator(seed)
-		gen.level = command.MaxLevel
+		gen.level = levels.Max
 		for i := range 300 {
 			data, commands := gen.nextEntry(plain.View())
 			for _, c := range commands {

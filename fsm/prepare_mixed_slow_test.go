@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 var preparedSeeds = flag.Int("prepared-seeds", 10, "number of seeds for the tests that compare prepared and unprepared changes of mappings")
@@ -71,7 +72,7 @@ func (gen *generator) randomMappingChange(l *ledger) *command.PutAccess {
 
 func newMixedLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	for _, role := range []directory.RoleID{"role0", "role1", "role2"} {
 		l.mustApply("", &command.PutRole{ID: role, RoleFields: directory.RoleFields{Name: string(role)}})
 	}

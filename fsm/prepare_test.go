@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/test/tier"
 )
@@ -119,7 +120,7 @@ func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
 	used := uint64(0)
 	for seed := range tier.Count[uint64](3, 8) {
 		l, gen := newLedger(t), newGenerator(seed)
-		l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+		l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 		for _, role := range []directory.RoleID{"role0", "role1", "role2"} {
 			l.mustApply("", &command.PutRole{ID: role, RoleFields: directory.RoleFields{Name: string(role)}})
 		}
@@ -153,7 +154,7 @@ func TestPrepare_mappingChangeHasSameEffectDuringSync(t *testing.T) {
 }
 
 func TestPrepare_isSafeWhileEntriesAreApplied(t *testing.T) {
-	l, gen := newLedgerAt(t, command.MaxLevel), newGenerator(1)
+	l, gen := newLedgerAt(t, levels.Max), newGenerator(1)
 	tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
 	for i := range 20 {
 		gen.view, gen.now = l.fsm.View(), l.fsm.View().Timestamp()
@@ -175,7 +176,7 @@ func TestPrepare_isSafeWhileEntriesAreApplied(t *testing.T) {
 
 func TestPrepare_alertCountsRestoredUserOnce(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	promoted := l.withAcme(20).mustApply("acme", &command.PutAccess{
 		Settings: directory.AccessSettings{Auto: directory.AccessRules{DefaultRole: directory.RoleAdministrator}},
 	})
@@ -196,7 +197,7 @@ func TestPrepare_alertCountsRestoredUserOnce(t *testing.T) {
 }
 
 func TestPrepare_mappingChangeSurvivesSignIn(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	before := l.organization("acme")
 	l.mustApply("acme", l.signInCommand(0, 1))
 	if diff := l.organization("acme").DiffAccess(before, before.Rules()); len(diff.Users) > 0 {
@@ -205,7 +206,7 @@ func TestPrepare_mappingChangeSurvivesSignIn(t *testing.T) {
 }
 
 func TestDiffAccess_listsMembersOfRenamedGroupOnlyIfFilterTreatsItDifferently(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	l.mustApply("acme", newGroupCommand("staff", userID(0)))
 	before := l.organization("acme")
 	l.mustApply("acme", &command.UpdateGroup{ID: "staff", Fields: &newGroupCommand("crew").GroupFields})
@@ -247,7 +248,7 @@ func TestPrepare_mappingChangeSurvivesOtherWrites(t *testing.T) {
 		"conversion":    &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedgerAt(t, command.MaxLevel)
+			l := newLedgerAt(t, levels.Max)
 			l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: testUserFields(1, false)})
 			l.mustApply("acme", newGroupCommand("staff", userID(0)))
 			setDefaultRole := func(role directory.RoleID) *command.PutAccess {
@@ -302,7 +303,7 @@ func TestPrepare_arrivalUsesThePartsInTheLedger(t *testing.T) {
 }
 
 func TestPrepare_discardFreesResult(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	c := l.newCommand("acme", &command.PutAccess{})
 	discard := l.fsm.Prepare(&c)
 	kept := len(l.fsm.prepared.results)

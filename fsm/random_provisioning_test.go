@@ -3,6 +3,7 @@ package fsm
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // randomProvisioningCommand returns a random command for settings, OAuth clients, tokens or schemas.
@@ -22,7 +23,7 @@ func (gen *generator) randomProvisioningCommand(org directory.OrganizationID) co
 		return gen.randomCreateTokenCommand(org)
 	case n < 13:
 		return &command.RevokeToken{ID: gen.randomTokenID()}
-	case n == 13 && gen.view.Level() >= command.Level25 && gen.IntN(3) == 0:
+	case n == 13 && gen.view.Level() >= levels.V0_42 && gen.IntN(3) == 0:
 		return &command.MarkCredentialRetired{ID: string(gen.randomTokenID())}
 	case n == 14 && gen.view.Level() >= command.Level18:
 		return gen.randomRecordRejectionsCommand(org)

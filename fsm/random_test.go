@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -216,7 +217,7 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 	if gen.view.Level() < gen.level {
 		return &command.RaiseLevel{Level: gen.level}
 	}
-	if gen.view.Level() >= command.Level8 && gen.IntN(8) == 0 {
+	if gen.view.Level() >= levels.V0_11 && gen.IntN(8) == 0 {
 		return gen.randomPutReferencesCommand(org)
 	}
 	if gen.view.Level() >= command.Level4 && gen.IntN(4) == 0 {
@@ -352,7 +353,7 @@ func (gen *generator) randomOrganizationFields() command.OrganizationFields {
 			f.Domains = append(f.Domains, fmt.Sprintf("d%d.example", i))
 		}
 	}
-	if gen.view.Level() >= command.Level8 && gen.IntN(2) == 0 {
+	if gen.view.Level() >= levels.V0_11 && gen.IntN(2) == 0 {
 		f.ReferenceID = gen.randomName("customer", 4)
 	}
 	return f

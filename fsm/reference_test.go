@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // newAssignReferencesCommand returns a command that assigns the reference IDs to users 0, 1, and so on. The value "-" skips a
@@ -26,7 +27,7 @@ func newAssignReferencesCommand(values ...string) *command.PutReferences {
 
 func newReferenceLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level8})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.withAcme(3)
 	l.mustApply("acme", newAssignReferencesCommand("a", "b"))
 	return l

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/test/tier"
 )
 
@@ -52,7 +53,7 @@ func TestPrepare_deletionLeavesNoEventOfOrganization(t *testing.T) {
 		"new link": func(l *ledger) command.Payload { return l.signInCommand(0, 1) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLedgerAt(t, command.MaxLevel)
+			l := newLedgerAt(t, levels.Max)
 			tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
 			deletion := tw.newCommand("acme", &command.DeleteOrganization{})
 			l.fsm.Prepare(&deletion)
@@ -75,7 +76,7 @@ func TestPrepare_deletionLeavesNoEventOfOrganization(t *testing.T) {
 }
 
 func TestPrepare_removalAfterMoveHasSameEffect(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	for _, to := range []directory.MoveState{directory.MoveRequested, directory.MoveConsented, directory.MoveFrozen} {
 		l.mustApply("acme", &command.StepMove{To: to})
 	}
@@ -88,7 +89,7 @@ func TestPrepare_removalAfterMoveHasSameEffect(t *testing.T) {
 }
 
 func TestPrepare_refusedDeletionKeepsEvents(t *testing.T) {
-	l := newLedgerAt(t, command.MaxLevel)
+	l := newLedgerAt(t, levels.Max)
 	tw := twins{t, l.fsm, cloneViaSnapshot(t, l.fsm)}
 	deletion := tw.newCommand("acme", &command.DeleteOrganization{Copy: "copy", Frozen: 1}) // There is no such freeze.
 	l.fsm.Prepare(&deletion)

@@ -7,13 +7,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 // restrict gives a user's next record the restrictions that apply to it, and stores the facts that they rest on. The old record
 // is nil for a new or restored user. Call it after the last refusal, and before the record is stored.
 func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
-	if tx.state.Level() < command.Level25 {
+	if tx.state.Level() < levels.V0_42 {
 		return
 	}
 	var restrictions directory.Restrictions

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // provision replaces the i-th user as SCIM would.
@@ -138,12 +139,12 @@ func TestExternalID_changeBetweenDeactivationAndSignInNeedsAnAnswer(t *testing.T
 
 func TestExternalID_upgradeCoversInactiveUsersButNoEarlierReactivation(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level24})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	l.withAcme(0)
 	l.provision(0, "a", false)
 	l.provision(1, "c", false)
 	l.provision(1, "c", true)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 	l.provision(0, "b", true)
 	l.provision(1, "d", true)
 	l.assertStatus(0, false, true)
@@ -184,7 +185,7 @@ func TestConfirmUser_differentPersonGetsTheSCIMIDAndGroupsButNoAccessOfTheLeaver
 
 func TestRestoreLoss_skipsABlockedUserUntilTheBlockIsLifted(t *testing.T) {
 	l := newLossLedger(t, 1)
-	l.mustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply("", &command.RaiseLevel{Level: levels.Max})
 	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})
 	loss, _ := newestLoss(l.organization("acme"))
 	for _, isBlocked := range []bool{true, false} {

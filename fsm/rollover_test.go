@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestRemindSecret_rolloverFallsBetweenTheFirstTwoStages(t *testing.T) {
@@ -22,7 +23,7 @@ func TestRemindSecret_rolloverFallsBetweenTheFirstTwoStages(t *testing.T) {
 	remind := func(stage uint8) bool {
 		return l.mustApply("acme", &command.RemindSecret{Connection: "saml", Stage: stage}).Changed
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level14})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	if put(18); remind(rollover) {
 		t.Error("the reminder was accepted below level 15")
 	}

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -39,7 +40,7 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 // auditSCIMClient records the client's name, because the audit log outlives the client.
 func (tx *txn) auditSCIMClient(event string, client *directory.SCIMClient) {
 	name := ""
-	if tx.state.Level() >= command.Level25 {
+	if tx.state.Level() >= levels.V0_42 {
 		name = client.Name
 	}
 	tx.audit(event, string(client.ID), name)

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // playCredentialStory applies steps such as "use a". The tokens a, b and c exist from the start. It returns the reported tokens.
@@ -48,19 +49,19 @@ func TestRetiredCredential_isReportedUntilAnotherTakesItsPlace(t *testing.T) {
 		steps, reported string
 		emails          int
 	}{
-		"rotation":                    {command.Level25, "use a, use b, revoke a, use b", "", 0},
-		"rotation with a gap":         {command.Level25, "use a, revoke a, reject a, use b", "", 1},
-		"stray request after a gap":   {command.Level25, "use a, revoke a, use b, reject a", "", 0},
-		"still sent after a rotation": {command.Level25, "use a, revoke a, use b, reject a, wait, reject a, use b", "a", 1},
-		"older of two providers":      {command.Level25, "use a, use b, revoke a, reject a, use b", "a", 1},
-		"newer of two providers":      {command.Level25, "use a, use b, revoke b, reject b, use a, reject b, use a", "b", 1},
-		"both providers":              {command.Level25, "use a, use b, revoke a, revoke b, reject a, reject b", "a b", 2},
-		"other provider rotates":      {command.Level25, "use a, use b, revoke a, reject a, use c, wait, reject a", "a", 1},
-		"repaired":                    {command.Level25, "use a, use b, revoke b, reject b, wait, reject b, use c", "", 1},
-		"marked":                      {command.Level25, "use a, revoke a, reject a, mark a, reject a", "", 1},
-		"marked beforehand":           {command.Level25, "use a, revoke a, mark a, mark a, wait, reject a", "", 0},
-		"during an upgrade":           {command.Level24, "use a, revoke a, reject a", "a", 1},
-		"resolved during an upgrade":  {command.Level24, "use a, use b, revoke b, reject b, use a", "", 1},
+		"rotation":                    {levels.V0_42, "use a, use b, revoke a, use b", "", 0},
+		"rotation with a gap":         {levels.V0_42, "use a, revoke a, reject a, use b", "", 1},
+		"stray request after a gap":   {levels.V0_42, "use a, revoke a, use b, reject a", "", 0},
+		"still sent after a rotation": {levels.V0_42, "use a, revoke a, use b, reject a, wait, reject a, use b", "a", 1},
+		"older of two providers":      {levels.V0_42, "use a, use b, revoke a, reject a, use b", "a", 1},
+		"newer of two providers":      {levels.V0_42, "use a, use b, revoke b, reject b, use a, reject b, use a", "b", 1},
+		"both providers":              {levels.V0_42, "use a, use b, revoke a, revoke b, reject a, reject b", "a b", 2},
+		"other provider rotates":      {levels.V0_42, "use a, use b, revoke a, reject a, use c, wait, reject a", "a", 1},
+		"repaired":                    {levels.V0_42, "use a, use b, revoke b, reject b, wait, reject b, use c", "", 1},
+		"marked":                      {levels.V0_42, "use a, revoke a, reject a, mark a, reject a", "", 1},
+		"marked beforehand":           {levels.V0_42, "use a, revoke a, mark a, mark a, wait, reject a", "", 0},
+		"during an upgrade":           {levels.V0_41, "use a, revoke a, reject a", "a", 1},
+		"resolved during an upgrade":  {levels.V0_41, "use a, use b, revoke b, reject b, use a", "", 1},
 	} {
 		l := newLedger(t)
 		l.mustApply("", &command.RaiseLevel{Level: test.level})
@@ -74,16 +75,16 @@ func TestRetiredCredential_isReportedUntilAnotherTakesItsPlace(t *testing.T) {
 
 func TestRetiredCredential_staysResolvedAfterUpgrade(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level24})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	l.playCredentialStory("use a, revoke a, reject a, use b")
-	l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 	if c, _ := l.organization("acme").RetiredCredentialByID("a"); l.organization("acme").IsReported(c) {
 		t.Error("the upgrade brought the report back")
 	}
 }
 
 func TestMarkCredentialRetired_revokesNothing(t *testing.T) {
-	l := newLedgerAt(t, command.Level25)
+	l := newLedgerAt(t, levels.V0_42)
 	l.mustApply("acme", bearerTokenCommand("a", 1))
 	l.mustReject("acme", &command.MarkCredentialRetired{ID: "a"}, directory.KindConflict)
 	l.mustReject("acme", &command.MarkCredentialRetired{ID: "unknown"}, directory.KindNotFound)
@@ -98,7 +99,7 @@ func TestMarkCredentialRetired_revokesNothing(t *testing.T) {
 }
 
 func TestSyncLog_recordsChangedMembersFromLevel25(t *testing.T) {
-	for level, want := range map[uint64][3]int{command.Level24: {}, command.Level25: {149, directory.MaxSyncMembers, 1}} {
+	for level, want := range map[uint64][3]int{levels.V0_41: {}, levels.V0_42: {149, directory.MaxSyncMembers, 1}} {
 		l := newLedgerAt(t, level)
 		var ids []directory.ResourceID
 		for n := range 151 {

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -61,7 +62,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	session := directory.Session{
 		ID: cmd.ID, Hash: cmd.Hash, Connection: cmd.Connection, Expires: tx.now + directory.Time(cmd.Lifetime),
 	}
-	if tx.state.Level() >= command.Level2 {
+	if tx.state.Level() >= levels.V0_2 {
 		setSessionDetails(&session, &cmd.SessionDetails)
 		session.Subject = cmd.Subject
 		session.ProviderSID = cmd.ProviderSID
@@ -135,7 +136,7 @@ func (tx *txn) createSession(
 	session.User = user.ID
 	session.UserNumber = user.Number
 	session.Created = tx.now
-	if tx.state.Level() >= command.Level2 {
+	if tx.state.Level() >= levels.V0_2 {
 		session = session.Truncate()
 		session.Seq = tx.seq
 	}

@@ -3,12 +3,13 @@ package fsm
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 // logSignIn adds a new session to the sign-in log. The caller sets the fields of the row that the session does not have.
 func (tx *txn) logSignIn(o *state.Organization, session *directory.Session, row directory.SignIn) {
-	if tx.state.Level() < command.Level2 {
+	if tx.state.Level() < levels.V0_2 {
 		return
 	}
 	row.Seq, row.At, row.Method = tx.seq, tx.now, directory.SignInMethodOf(session.Kind)

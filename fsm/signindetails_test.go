@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -90,7 +91,7 @@ func TestErasure_removesPersonFromSignInDetails(t *testing.T) {
 					t.Errorf("%s: got %d rows, want %d with the details %+v", when, len(rows), copies, test.want)
 				}
 			}
-			l := newLedgerAt(t, command.Level25)
+			l := newLedgerAt(t, levels.V0_42)
 			l.addMarkedUser()
 			refusal := l.refusalWith(test.user, test.details)
 			l.mustApply("acme", refusal)
@@ -103,7 +104,7 @@ func TestErasure_removesPersonFromSignInDetails(t *testing.T) {
 				l.mustApply("acme", refusal)
 				check("after a late row", l.organization("acme"), 2)
 
-				backup := newLedgerAt(t, command.Level25)
+				backup := newLedgerAt(t, levels.V0_42)
 				backup.mustApply("acme", refusal)
 				restored, _ := backup.fsm.View().Fork().WritableOrganization("acme")
 				restored.ScrubErasedUsersFromLogs(l.fsm.View())
@@ -117,7 +118,7 @@ func TestErasure_removesPersonFromSignInDetails(t *testing.T) {
 }
 
 func TestOpenSession_logsDetailsOnlyIfItLinksTheAccount(t *testing.T) {
-	l := newLedgerAt(t, command.Level25)
+	l := newLedgerAt(t, levels.V0_42)
 	details := &directory.SignInDetails{Account: directory.ReceivedAccount{Subject: "user-0", UserNames: []string{"a@b.example", "a"}}}
 	for n := range 2 {
 		signIn := l.signInCommand(0, n+1)
@@ -136,7 +137,7 @@ func TestOpenSession_logsDetailsOnlyIfItLinksTheAccount(t *testing.T) {
 }
 
 func TestRecordRefusals_limitsTheSizeOfDetails(t *testing.T) {
-	l := newLedgerAt(t, command.Level25)
+	l := newLedgerAt(t, levels.V0_42)
 	long := func(n int) string { return fmt.Sprint(n, strings.Repeat("x", 5000)) }
 	before := l.organization("acme").HistoryBytes()
 	l.mustApply("acme", l.refusalWith("", directory.SignInDetails{

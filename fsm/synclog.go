@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -41,7 +42,7 @@ func (tx *txn) logSyncNote(note *directory.SyncNote, changed bool) {
 		SyncNote: *note,
 	}.Truncate()
 	row.Document = tx.subject.document
-	if tx.state.Level() >= command.Level25 {
+	if tx.state.Level() >= levels.V0_42 {
 		row.Added, row.Removed = tx.addedMembers, tx.removedMembers
 	}
 	tx.appendSyncRow(row)

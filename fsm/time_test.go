@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 
 func newLedgerWithTimeRepair(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(2)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 	return l
 }
 
@@ -227,7 +228,7 @@ func TestRepairTime_changesNothingUnlessTheLedgerIsAhead(t *testing.T) {
 func TestRepairTime_leavesRandomLedgersConsistent(t *testing.T) {
 	for seed := range uint64(8) {
 		l, gen := newLedger(t), newGenerator(seed)
-		l.mustApply("", &command.RaiseLevel{Level: command.Level25})
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_42})
 		for range 300 {
 			data, _ := gen.nextEntry(l.fsm.View())
 			l.index++

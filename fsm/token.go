@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -168,7 +169,7 @@ func touchToken(tx *txn, use *command.TokenUse) bool {
 	next.LastUsed = at
 	next.LastIP = strings.Clone(use.IP) // avoid keeping the whole batch's buffer alive
 	contact := o.SyncContact().WithRequest(at)
-	if tx.state.Level() >= command.Level25 {
+	if tx.state.Level() >= levels.V0_42 {
 		before := token.Contact()
 		if client, ok := o.SCIMClient(token.Client); ok {
 			before = client.Contact()

@@ -6,11 +6,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.Result, *directory.Error) {
-	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < command.Level2 {
+	if !c.Source.Valid() || c.Source == directory.SourceJIT && tx.state.Level() < levels.V0_2 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "source", "invalid source %d", c.Source)
 	}
 	if o.IsIDInUse(c.ID) {
@@ -67,7 +68,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		tx.createInvitation(o, user, &c.Invitation)
 	}
 	tx.subject = userSyncSubject(user, c.Attributes)
-	if user.Source == directory.SourceInvited && tx.state.Level() >= command.Level2 && !c.NoEmail {
+	if user.Source == directory.SourceInvited && tx.state.Level() >= levels.V0_2 && !c.NoEmail {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
 	tx.auditUserCreated(user, replaced, c.ReferenceID)
@@ -232,7 +233,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	if refusal := checkVersion(d.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if user.Source == directory.SourceRoot && tx.state.Level() >= command.Level2 {
+	if user.Source == directory.SourceRoot && tx.state.Level() >= levels.V0_2 {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
 	tx.noteRemovalForGoogle(o, user, user.ExternalID)

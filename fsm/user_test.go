@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // newChangeUserEmailCommand returns a command that changes a user's email address.
@@ -16,7 +17,7 @@ func newChangeUserEmailCommand(id directory.ResourceID, address string) *command
 // newEmailChangeLedger is like newInvitationLedger, but raises the ledger to level 5 and invites the user ada.
 func newEmailChangeLedger(t *testing.T) *ledger {
 	l := newInvitationLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level5})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("acme", l.invitationCommand("ada", "ada@acme.example"))
 	return l
 }

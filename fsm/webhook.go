@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -17,7 +18,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	switch level := tx.state.Level(); {
 	case level < command.Level11:
 		newest = directory.OrganizationMoved
-	case level < command.Level25:
+	case level < levels.V0_42:
 		newest = directory.ConnectionRequestSubmittedEvent
 	}
 	if refusal := asRefusal(next.ValidateWithEventsUpTo(newest)); refusal != nil {

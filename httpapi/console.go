@@ -13,13 +13,13 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/ledger"
 	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/limit"
 	"domicile/internal/api"
 	"domicile/internal/ui"
 	"domicile/oidc"
+	"domicile/service/ledger"
 )
 
 const (

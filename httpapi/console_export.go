@@ -10,11 +10,11 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/ledger"
 	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/export"
+	"domicile/service/ledger"
 )
 
 // exportHandler returns a handler that sends an organization's export as a ZIP file. An export holds all memberships in

@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"time"
 
-	"domicile/admin/conflict"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/message"
 	"domicile/internal/ui"
 	"domicile/scim"
+	"domicile/service/conflict"
 )
 
 // httpError is an error that is ready to be written as a response. Everything in it except the underlying cause and the

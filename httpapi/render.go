@@ -12,7 +12,6 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"domicile/admin/conflict"
 	"domicile/console"
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
@@ -21,6 +20,7 @@ import (
 	"domicile/internal/ui"
 	"domicile/oidc"
 	"domicile/scim"
+	"domicile/service/conflict"
 )
 
 // errorProtocol defines how a service reports errors.

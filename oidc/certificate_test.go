@@ -12,8 +12,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/oidc/provider"
@@ -52,7 +52,7 @@ func (f *flow) downloadCertificate() *x509.Certificate {
 // Every node serves the same certificate. Client assertions identify the certificate as specified in the Entra ID
 // documentation.
 func TestClientCertificate(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	entra, meta := f.entraConnection()
 	f.addSigningKey(directory.KeyClientAssertion)
 	if _, err := f.service.ClientCertificate(t.Context()); directory.KindOf(err) != directory.KindNotFound {
@@ -113,7 +113,7 @@ func TestClientCertificate(t *testing.T) {
 
 // During certificate rotation, the code exchange succeeds whether the IdP has the old certificate or the new one.
 func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	entra, meta := f.entraConnection()
 	f.addSigningKey(directory.KeyCertificate)

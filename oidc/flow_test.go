@@ -15,6 +15,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
@@ -232,7 +233,7 @@ func parseQuery(t *testing.T, rawURL string) url.Values {
 
 // The connection's settings are sent in the authentication request, and the response is validated against them.
 func TestFlow_appliesConnectionSettings(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.settings = directory.ConnectionSettings{
 		AuthMethod: directory.AuthPost, ResponseMode: directory.ResponseFormPost, Prompt: "login", MaxAge: 300,
 		ACRValues: []string{"phr", "phrh"}, Scopes: []string{"groups", "email"},
@@ -278,7 +279,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 }
 
 func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(map[string]any{"auth_time": f.Now().Add(-1000 * 3600e9).Unix()})
 	redirect, _ := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	query := parseQuery(t, redirect.URL)
@@ -338,7 +339,7 @@ func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
 
 // An IdP-initiated sign-in identifies its connection either by ID or by an issuer that only one connection uses.
 func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	redirect, callback := f.runUntilCallback(StartRequest{
 		Issuer: f.provider.Issuer(), LoginHint: "00u1", ReturnTo: "/target", Email: "x@elsewhere.example",
@@ -380,7 +381,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 // A connection is configured to use either the shared redirect URI or its own. It accepts callbacks only at the
 // configured URI.
 func TestFlow_requiresConfiguredRedirectURI(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	_, own := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	own.Connection = ""

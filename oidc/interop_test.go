@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/oidc/match"
 	"domicile/oidc/oidctest"
 )
@@ -27,7 +28,7 @@ func (f *flow) assertLogged(substrings ...string) {
 // The UserInfo endpoint is called only if the ID token matches no user. Sign-ins that do not need the endpoint succeed
 // even while it is down.
 func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	thin := []oidctest.Fault{oidctest.ThinToken}
 	broken := append(thin, oidctest.UserinfoFails)
@@ -50,7 +51,7 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 // Just-in-time provisioning requires an email address but not a username, so a UserInfo failure matters only if the ID
 // token has no email address.
 func TestJIT_requiresOnlyEmailAddress(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-carol", "carol@acme.example", map[string]any{"preferred_username": 7})
@@ -80,7 +81,7 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 
 // The sign-in log shows the IdP's clock offset and details of why a sign-in was refused.
 func TestSignInLog_includesDiagnostics(t *testing.T) {
-	for level, want := range map[uint64]string{command.Level2: "", command.Level3: "iat_from_now=180"} {
+	for level, want := range map[uint64]string{levels.V0_2: "", command.Level3: "iat_from_now=180"} {
 		f := newFlow(t, level)
 		f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
 		f.drift = 3 * time.Minute
@@ -102,7 +103,7 @@ func TestSignInLog_includesDiagnostics(t *testing.T) {
 
 // Users in hundreds of groups can sign in. If a token exceeds the limit, its size is logged.
 func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	groups := make([]string, 1500)
 	for i := range groups {
 		groups[i] = fmt.Sprintf("/departments/engineering/europe/teams/team %d/members and guests of the team, with their deputies", i)
@@ -133,7 +134,7 @@ func TestIsIssuedTo_requiresAZPForMultipleAudiences(t *testing.T) {
 			t.Errorf("aud %v, azp %v: %v", test.audience, test.party, got)
 		}
 	}
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}, "azp": "client"})
 	f.mustSignIn("alice@acme.example")
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}})
@@ -149,7 +150,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 		6 * time.Minute: false, -6 * time.Minute: false,
 	} {
 		t.Run(drift.String(), func(t *testing.T) {
-			f := newFlow(t, command.Level2)
+			f := newFlow(t, levels.V0_2)
 			f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
 			f.settings.MaxAge = 60
 			f.putConnection(flowSecret, "")
@@ -170,7 +171,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 
 func TestClientAssertion_usesProviderClock(t *testing.T) {
 	for _, drift := range []time.Duration{4 * time.Minute, -4 * time.Minute} {
-		f := newFlow(t, command.Level2)
+		f := newFlow(t, levels.V0_2)
 		f.settings.AuthMethod = directory.AuthPrivateKey
 		f.putConnection("", "")
 		f.drift = drift
@@ -184,7 +185,7 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 // A malformed discovery document and a server error have different refusal reasons, and both are logged with
 // diagnostics.
 func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.assertRefusal(err, ReasonProviderUnreadable)
@@ -201,7 +202,7 @@ func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
 	t.Run("externalId never was the old subject", func(t *testing.T) {
-		f := newFlow(t, command.Level2)
+		f := newFlow(t, levels.V0_2)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
 		f.mustSignIn("alice@acme.example")
@@ -209,7 +210,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // This level has no holds.
 	})
 	t.Run("externalId matches", func(t *testing.T) {
-		f := newFlow(t, command.Level24)
+		f := newFlow(t, levels.V0_41)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "sub-alice", true, "alice@acme.example")
 		before := f.mustSignIn("alice@acme.example")
@@ -229,7 +230,7 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // the old account can no longer sign in
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
-		f := newFlow(t, command.Level2)
+		f := newFlow(t, levels.V0_2)
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(newSubject)

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/scim/schema"
@@ -13,7 +14,7 @@ import (
 // newJITFlow returns a flow with just-in-time provisioning enabled.
 func newJITFlow(t *testing.T) *flow {
 	t.Helper()
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.mustApply(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{

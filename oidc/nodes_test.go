@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -18,7 +18,7 @@ type region struct {
 
 func newRegion(t *testing.T, nodes int) *region {
 	t.Helper()
-	r := &region{flow: newFlow(t, command.Level2)}
+	r := &region{flow: newFlow(t, levels.V0_2)}
 	r.addAlice(nil)
 	r.Stop(time.Unix(2e9, 0))
 	for range nodes {

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -51,7 +52,7 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 		Subject:           p.Subject,
 		Link:              p.Update,
 	}
-	if p.level < command.Level2 {
+	if p.level < levels.V0_2 {
 		return cmd
 	}
 	cmd.SessionDetails = command.SessionDetails{
@@ -67,10 +68,10 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	if p.level >= command.Level11 {
 		cmd.Previous = p.previous
 	}
-	if p.level >= command.Level25 {
+	if p.level >= levels.V0_42 {
 		cmd.Rule, cmd.Era = p.Rule, t.Era
 	}
-	if p.level >= command.Level25 && !p.Linked {
+	if p.level >= levels.V0_42 && !p.Linked {
 		cmd.Details = (&directory.SignInDetails{Account: id.receivedAccount()}).Truncate()
 	}
 	// The remaining fields are set only for connections that already require their level.

@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -172,7 +173,7 @@ func (s *Service) flushRefusals(ctx context.Context) {
 // queueRefusalCommands queues the commands that record one organization's refusals. It drops the rows if the
 // organization or connection was deleted, or if the ledger's level does not support refusals yet.
 func (s *Service) queueRefusalCommands(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
-	if _, known := view.Organization(organization); !known || view.Level() < command.Level2 {
+	if _, known := view.Organization(organization); !known || view.Level() < levels.V0_2 {
 		s.releaseRefusals(rows, recordDropped)
 		return
 	}
@@ -183,7 +184,7 @@ func (s *Service) queueRefusalCommands(view *state.View, organization directory.
 		if rows[i].Method == directory.SignInProvider && view.Level() < command.Level6 {
 			rows[i].Email = ""
 		}
-		if view.Level() < command.Level25 {
+		if view.Level() < levels.V0_42 {
 			rows[i].Rule, rows[i].Details = 0, nil
 			if rows[i].Reason == string(ReasonSAMLRelayState) { // nodes of the previous release cannot explain it
 				rows[i].Reason = string(ReasonSAMLUnsolicited)

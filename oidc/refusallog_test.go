@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // flushAndListRefusals flushes the buffered refusals and returns those in acme's log, oldest first.
@@ -32,7 +33,7 @@ func unsolicitedCallback() Callback {
 // Each refusal appears in the organization's sign-in log, with the reference code that the error page shows. The entry
 // contains only the details that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
 	f.addAccount("sub-gone", "gone@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "gone@acme.example", "", false, "gone@acme.example")
@@ -90,7 +91,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 // Once the limit is reached, similar refusals are merged into the first matching row. A refusal with a different reason
 // still gets its own row.
 func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	const many = maxUnmergedRefusals + 10
 	for range many {
 		_, err := f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -131,7 +132,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 // A failed write is retried. The retry creates no duplicates, even if the first write was applied and only its response
 // was lost. Refusals that arrive in the meantime are written afterward.
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
 	for i, fail := range []func(func(command.Command) error){f.SetBeforeApplyHook, f.SetAfterApplyHook} {
 		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -152,7 +153,7 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 // A partitioned node keeps its refusals buffered. The refusals are dropped if the ledger rejects the write or if the
 // ledger is still at level 1.
 func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.Stop(time.Now())
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
@@ -266,7 +267,7 @@ func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
 }
 
 func TestRefusalLog_recordsLoopWithReleasedReasonDuringUpgrade(t *testing.T) {
-	for level, want := range map[uint64]Reason{command.Level24: ReasonSAMLUnsolicited, command.Level25: ReasonSAMLRelayState} {
+	for level, want := range map[uint64]Reason{levels.V0_41: ReasonSAMLUnsolicited, levels.V0_42: ReasonSAMLRelayState} {
 		f := newFlow(t, level)
 		f.service.recordRefusal(t.Context(), newRefusal(ReasonSAMLRelayState, nil), connection,
 			directory.SignIn{Method: directory.SignInProvider})

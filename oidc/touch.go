@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -76,7 +77,7 @@ func (s *Service) flushSessionActivity(ctx context.Context) {
 		return
 	}
 	for _, batch := range s.touches.drain() {
-		if view.Level() < command.Level2 {
+		if view.Level() < levels.V0_2 {
 			continue // recording session activity requires ledger level 2
 		}
 		if err := s.writeSessionActivity(ctx, &batch); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 )
@@ -34,7 +35,7 @@ func TestFlow_detectsConnectionChangeBeforeCallback(t *testing.T) {
 		"connection disabled": {func(put *command.PutConnection) { put.Enabled = false }, ReasonConnectionChanged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, command.Level2)
+			f := newFlow(t, levels.V0_2)
 			f.addAlice(nil)
 			_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 			put := f.currentConnectionCommand()
@@ -79,7 +80,7 @@ func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, command.Level2)
+			f := newFlow(t, levels.V0_2)
 			f.addAlice(nil)
 			remaining := test.times
 			f.SetBeforeApplyHook(func(c command.Command) error {
@@ -108,7 +109,7 @@ func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 // A sign-in that started on a node running the first release has no trust fingerprint, so the connection's version is
 // compared instead.
 func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	stripFingerprint := func(callback *Callback) {
 		t.Helper()
@@ -152,7 +153,7 @@ func jsonKeys(t *testing.T, object []byte) (names []string) {
 // Each sign-in gets one code exchange, whether or not the exchange succeeds. A sign-in can be retried if it failed
 // before the code was sent.
 func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
-	f := newFlow(t, command.Level2)
+	f := newFlow(t, levels.V0_2)
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.SetUnavailable(true)

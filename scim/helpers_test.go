@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/scim"
@@ -29,7 +30,7 @@ type testEnv struct {
 	actor  scim.Actor
 }
 
-func newTestEnv(t testing.TB) *testEnv { return newTestEnvAtLevel(t, command.MaxLevel) }
+func newTestEnv(t testing.TB) *testEnv { return newTestEnvAtLevel(t, levels.Max) }
 
 func newTestEnvAtLevel(t testing.TB, level uint64) *testEnv {
 	t.Helper()

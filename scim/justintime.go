@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/scim/schema"
 )
@@ -16,7 +17,7 @@ import (
 // findJustInTimeUsers returns the just-in-time users who have the user name or the primary address in fields. It returns none for
 // the Google sync, which knows each user's account and has already decided whom to take over.
 func (r *request) findJustInTimeUsers(o *state.Organization, fields *command.UserFields) []*directory.User {
-	if r.level < command.Level25 || r.actorName() == directory.GoogleActor {
+	if r.level < levels.V0_42 || r.actorName() == directory.GoogleActor {
 		return nil
 	}
 	return o.JustInTimeUsersNamed(fields.UserNameKey, fields.Emails)

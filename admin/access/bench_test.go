@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"domicile/admin/access"
-	"domicile/admin/ledger"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // These constants define the size of the benchmark organization. Each user is in ten groups. In manual mode, 500 groups

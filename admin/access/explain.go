@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 	"domicile/text"
 )
 

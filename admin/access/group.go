@@ -5,12 +5,12 @@ import (
 	"iter"
 	"strings"
 
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 // ListGroups returns a page of the groups that the identity provider has provisioned, sorted by name.

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // leftover is a user, a group, or a membership if it has both.

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 func toAPILoss(o *state.Organization, l *directory.Loss) api.Loss {

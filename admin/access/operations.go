@@ -1,8 +1,8 @@
 package access
 
 import (
-	"domicile/admin/ledger"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // Operations returns the API operations that the service implements.

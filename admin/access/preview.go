@@ -5,13 +5,13 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/message"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 // PreviewGroupMappings reports how new group mappings would change users' access. It does not apply the mappings. The error

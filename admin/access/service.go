@@ -3,8 +3,8 @@ package access
 import (
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
+	"domicile/service/ledger"
 )
 
 // Service implements the API operations for teams, roles and group mappings. It is safe for concurrent use. Its errors

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 func (s *Service) toAPITeam(o *state.Organization, team *Team) api.Team {

@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // GetUserAccess returns a user's roles and teams, with the reasons for each.

@@ -3,8 +3,8 @@ package admintest
 import (
 	"testing"
 
-	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -15,5 +15,5 @@ var Identity = seal.Identity{Region: "us", Cluster: "cluster-1", Node: "us-1"}
 // NewLedger returns an empty ledger at the newest level.
 func NewLedger(t testing.TB) *fsmtest.Ledger {
 	t.Helper()
-	return fsmtest.New(t, state.Identity{Region: Identity.Region, Cluster: Identity.Cluster}, command.MaxLevel)
+	return fsmtest.New(t, state.Identity{Region: Identity.Region, Cluster: Identity.Cluster}, levels.Max)
 }

@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -181,7 +182,7 @@ func readAuditRows(t *testing.T, l *fsmtest.Ledger) []*directory.AuditRow {
 // Logs written by the ledger must pass verification. This includes logs with erased values, or rows that predate hash
 // chains.
 func TestVerify_acceptsLogsWrittenByLedger(t *testing.T) {
-	l := newLedgerWithUser(t, command.MaxLevel)
+	l := newLedgerWithUser(t, levels.Max)
 	before := mustEncode(t, readAuditRows(t, l)...)
 	l.MustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
 	file := mustEncode(t, readAuditRows(t, l)...)

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/ui"
+	"domicile/service/ledger"
 )
 
 // Service implements the API operations for brands.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -71,7 +71,7 @@ func (s *Service) keepCertificates(ctx context.Context, r *registration, earlier
 		return nil
 	}
 	view, err := s.Viewer.View(ctx, state.Confirmed())
-	if err == nil && view.Level() >= command.Level25 { // During an upgrade, the certificates are kept without a mark.
+	if err == nil && view.Level() >= levels.V0_42 { // During an upgrade, the certificates are kept without a mark.
 		r.SAML.KeptCertificates = slices.Sorted(slices.Values(collections.Map(kept, directory.CertificateFingerprint)))
 	}
 	return err

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/conflict"
 	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -17,6 +16,7 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/conflict"
 	"domicile/text"
 )
 

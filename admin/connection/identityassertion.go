@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"domicile/admin/conflict"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/conflict"
 )
 
 // newSetAssertionsHandler returns the operation that turns a connection's identity assertions on or off. It is idempotent.

@@ -5,11 +5,11 @@ import (
 	"iter"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/saml"
+	"domicile/service/ledger"
 )
 
 // ToAPILegacyValues returns the legacy values without the key.

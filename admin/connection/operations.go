@@ -1,9 +1,9 @@
 package connection
 
 import (
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // Operations returns the API operations that the service implements.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
-	"domicile/admin/paging"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/paging"
 )
 
 // maxListedConnections limits how many connections are listed for each identity provider.

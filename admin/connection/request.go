@@ -9,16 +9,17 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/conflict"
 	"domicile/admin/input"
-	"domicile/admin/ledger"
-	"domicile/admin/paging"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/message"
+	"domicile/service/conflict"
+	"domicile/service/ledger"
+	"domicile/service/paging"
 )
 
 // connectionRequestFields holds the settings that an owner enters in a connection request.
@@ -439,7 +440,7 @@ func (s *Service) writeConnectionRequest(
 	if in.current != nil {
 		choices.MarkUnchanged(in.current)
 	}
-	if in.level >= command.Level14 {
+	if in.level >= levels.V0_19 {
 		choices.MarkUnchangedCertificates(in.current)
 	}
 	if in.level >= command.Level15 {

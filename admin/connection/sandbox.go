@@ -3,11 +3,11 @@ package connection
 import (
 	"context"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // Sandbox is a temporary copy of the ledger, together with what a test sign-in on it needs.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/egress"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // Deps holds the dependencies of a Service. All fields are required.

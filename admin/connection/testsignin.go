@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -52,7 +53,7 @@ func (s *Sandbox) prepareTest(ctx context.Context, call api.Call) {
 func (s *Sandbox) prepareConnectionTest(o *state.Organization, id directory.ConnectionID) {
 	// Once there are users, such as imported ones, an account that matches none of them is a failure.
 	s.awaitsUsers = s.awaitsUsers && o.UserCount(directory.SourceInvited)+o.UserCount(directory.SourceJIT) == 0
-	if c, ok := o.Connection(id); ok && s.Current().Level() >= command.Level25 {
+	if c, ok := o.Connection(id); ok && s.Current().Level() >= levels.V0_42 {
 		s.version, s.record = c.Version, &command.RecordConnectionTest{Connection: id, ExpectVersion: c.Version}
 	}
 }

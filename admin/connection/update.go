@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"domicile/admin/input"
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // patchConnection changes the settings that a patch names. After a conflict, it applies the patch to the connection's new version,

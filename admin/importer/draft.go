@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // StepFunc applies one step of an import to a fork of a view. See fsm.DryRunImportStep.

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"testing"
 
-	"domicile/admin/ledger"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 func newUserStep(id string) *command.CreateUser {
@@ -29,7 +30,7 @@ func userIDs(o *state.Organization) (ids []directory.ResourceID) {
 }
 
 func TestDraft_rollsBackRejectedRowsInLinearTime(t *testing.T) {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, levels.Max)
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
 	base, tries := l.FSM.View(), 0
 	digest := base.Digest()
@@ -70,7 +71,7 @@ func TestDraft_rollsBackRejectedRowsInLinearTime(t *testing.T) {
 }
 
 func TestDraft_rejectsStepsWhileOrganizationIsBeingDeleted(t *testing.T) {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.MaxLevel)
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, levels.Max)
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}})
 	l.MustApply("acme", &command.FreezeOrganization{})
 	if _, err := NewDraft(l.FSM.View(), fsm.DryRunImportStep).apply("acme", newUserStep("ann")); directory.KindOf(err) != directory.KindUnavailable {

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -16,7 +17,7 @@ import (
 func (p *Part) findOrCreateSignInGroup(in *api.ImportTeam, _ *command.GroupFields, row *api.ImportOutcome) (teamIDs, error) {
 	connection, ok := p.findConnection(api.ImportAccount{Issuer: in.SignInGroup.Issuer, ClientID: in.SignInGroup.ClientID})
 	switch {
-	case p.Draft.fork.Level() < command.Level25:
+	case p.Draft.fork.Level() < levels.V0_42:
 		return teamIDs{}, conflictErrorf("cannot import groups from sign-ins until all nodes run this release; retry after the upgrade")
 	case !ok:
 		return teamIDs{}, conflictErrorf("the team is a group of a connection that was not imported")

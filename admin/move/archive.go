@@ -6,12 +6,12 @@ import (
 	"io"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // outgoingArchive holds an organization that is ready to be written to an archive.

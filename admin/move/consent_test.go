@@ -7,12 +7,13 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
 func TestConsent_acceptsExistingKeysCreatedByOwner(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.MaxLevel} {
+	for _, level := range []uint64{command.Level9, levels.Max} {
 		us, eu := newCluster(t, "us", "one"), newCluster(t, "eu", "two")
 		us.log = fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.Level9)
 		us.Proposer = us.log

@@ -16,18 +16,19 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/state/statetest"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
 	"domicile/internal/ui"
+	"domicile/service/ledger"
 )
 
 const acme = "acme"
@@ -46,7 +47,7 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, region, id string) *cluster {
-	log := fsmtest.New(t, state.Identity{Region: region, Cluster: id}, command.MaxLevel)
+	log := fsmtest.New(t, state.Identity{Region: region, Cluster: id}, levels.Max)
 	address := "https://" + region + ".example.com"
 	return &cluster{t: t, log: log, Service: &Service{
 		Ledger: ledger.Ledger{Proposer: log, Viewer: log, Try: fsm.DryRun}, Keyring: seal.GenerateKeyring(),
@@ -262,7 +263,7 @@ func TestImport_rejectsFinalArchiveWithInvalidLogRow(t *testing.T) {
 	one, two := newSourceCluster(t, 0), newCluster(t, "us", "two")
 	var snapshot bytes.Buffer
 	must(0, one.view().WriteSnapshot(&snapshot))
-	forged := must(state.Restore(&snapshot, one.view().Identity(), command.MaxLevel))
+	forged := must(state.Restore(&snapshot, one.view().Identity(), levels.Max))
 	o, _ := forged.WritableOrganization(acme)
 	forged.AppendSignIn(o, &directory.SignIn{Seq: forged.NextSeq(), At: one.view().Timestamp(), Method: directory.SignInProvider, User: "nobody"})
 	snapshot.Reset()
@@ -525,7 +526,7 @@ func TestArchive_golden(t *testing.T) {
 		c.Keyring, c.Now = must(seal.ParseKeyring(must(os.ReadFile(ring)))), func() time.Time { return created }
 		return c
 	}
-	newest := fmt.Sprintf("testdata/format-%d-level-%d.archive", formatVersion, command.MaxLevel)
+	newest := fmt.Sprintf("testdata/format-%d-level-%d.archive", formatVersion, levels.Max)
 	if _, err := os.Stat(newest); err != nil && *update {
 		one := newSourceCluster(t, 0)
 		one.createFinalArchive(destination())

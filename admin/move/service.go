@@ -5,10 +5,10 @@ import (
 	"net/url"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // Service implements moves into and out of one cluster. All fields are required. It is safe for concurrent use, and its

@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // findMove returns an organization's move record. If the organization has already left this cluster, the returned

@@ -12,14 +12,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"domicile/admin/ledger"
 	"domicile/admin/phone"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 const (
@@ -41,7 +42,7 @@ type harness struct {
 }
 
 func newHarness(t *testing.T, policy directory.PhonePolicy) *harness {
-	h := &harness{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.MaxLevel)}
+	h := &harness{T: t, Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max)}
 	h.Stop(time.Now())
 	h.Service = h.newService(h)
 	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{

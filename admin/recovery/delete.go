@@ -5,12 +5,12 @@ import (
 	"io"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
+	"domicile/service/ledger"
 )
 
 // The sum of these timeouts must stay well below directory.FreezeTTL. Both the freeze and the copy get additional time for the

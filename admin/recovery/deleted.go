@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // findTombstone returns the tombstone of a deleted organization that has a saved copy. The organization can be specified

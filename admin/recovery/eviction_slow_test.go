@@ -10,6 +10,7 @@ import (
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -45,15 +46,15 @@ func (w *world) evictUserRows() {
 }
 
 func TestTestCopy_isRecognizedAfterItsAuditRowIsEvicted(t *testing.T) {
-	const v019 = command.Level14
-	raise := func(w *world) { w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel}) }
+	const v019 = levels.V0_19
+	raise := func(w *world) { w.MustApply("", &command.RaiseLevel{Level: levels.Max}) }
 	for name, test := range map[string]struct {
 		level uint64
 		then  func(*world)
 	}{
-		"new":      {command.MaxLevel, func(*world) {}},
+		"new":      {levels.Max, func(*world) {}},
 		"upgraded": {v019, raise},
-		"moved after the eviction": {command.MaxLevel, func(w *world) {
+		"moved after the eviction": {levels.Max, func(w *world) {
 			w.evictSettingsRows()
 			w.replaceWithArchive(w.view(), state.ForAnotherRegion, directory.ArrivalMoved)
 		}},
@@ -62,7 +63,7 @@ func TestTestCopy_isRecognizedAfterItsAuditRowIsEvicted(t *testing.T) {
 			raise(w)
 			w.replaceWithArchive(old, state.ForAnotherRegion, directory.ArrivalMoved)
 		}},
-		"restored from its copy after the eviction": {command.MaxLevel, func(w *world) {
+		"restored from its copy after the eviction": {levels.Max, func(w *world) {
 			w.evictSettingsRows()
 			w.deleteOrganization()
 			w.restore(api.Recovery{})
@@ -184,14 +185,14 @@ func TestRecover_invalidatesFeedCursorAfterTheRowOfTheRestoreWasEvicted(t *testi
 
 func TestRecover_withoutCopyKeepsMoreLeaversThanTheBackupsLevelAllowed(t *testing.T) {
 	t.Parallel()
-	w := newWorldAtLevel(t, command.Level14)
+	w := newWorldAtLevel(t, levels.V0_19)
 	for i := range directory.MaxDeletedUsers {
 		id := directory.ResourceID(fmt.Sprint("user-", i))
 		w.applyAsIdP(newCreateUserCommand(id, directory.SourceSCIM))
 		w.applyAsIdP(&command.DeleteUser{ID: id})
 	}
 	name := w.takeBackup()
-	w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	w.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	w.applyAsIdP(&command.DeleteUser{ID: "bob"})
 	w.MustApply(acme, &command.DeleteOrganization{})
 	w.run(w.runRecovery, api.Recovery{Backup: name})

@@ -12,15 +12,16 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
-	"domicile/admin/ledger"
 	"domicile/cluster/backup"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 const acme = directory.OrganizationID("acme")
@@ -34,7 +35,7 @@ type world struct {
 	backupCount int
 }
 
-func newWorld(t *testing.T) *world { return newWorldAtLevel(t, command.MaxLevel) }
+func newWorld(t *testing.T) *world { return newWorldAtLevel(t, levels.Max) }
 
 func newWorldAtLevel(t *testing.T, level uint64) *world {
 	identity := state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}

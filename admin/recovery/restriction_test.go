@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -75,11 +76,11 @@ func TestRecover_keepsBlocksAndRefusedAccounts(t *testing.T) {
 			w.wantHeldBack(w.restore(api.Recovery{Backup: backup}))
 		},
 	} {
-		for _, levelOfBackup := range []uint64{command.Level24, command.MaxLevel} {
+		for _, levelOfBackup := range []uint64{levels.V0_41, levels.Max} {
 			t.Run(name, func(t *testing.T) {
 				w := newWorldAtLevel(t, levelOfBackup)
 				backup := w.takeBackup()
-				w.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+				w.MustApply("", &command.RaiseLevel{Level: levels.Max})
 				w.block("ann", "bob")
 				account := w.refuseAccount()
 				restore(w, backup)

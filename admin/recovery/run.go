@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"domicile/admin/access"
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // The outcomes of a step.

@@ -10,13 +10,13 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/cluster/backup"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/ledger"
 )
 
 // Service deletes organizations and restores them from backups. It is safe for concurrent use. Its errors are of type
@@ -161,7 +161,7 @@ func (s *Service) startRead(from backup.Backup, name string) *backupRead {
 	go func() {
 		defer close(read.done)
 		read.err = s.Backups.Read(context.Background(), from.Name, func(r io.Reader) (err error) {
-			read.view, err = state.RestoreOrganization(r, identity, command.MaxLevel,
+			read.view, err = state.RestoreOrganization(r, identity, levels.Max,
 				func(o *directory.Organization) bool { return string(o.ID) == name || o.Slug == name })
 			return err
 		})

@@ -9,13 +9,13 @@ import (
 	"sync"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/cluster/backup"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 )
 
 // Nodes provides access to the region's nodes.

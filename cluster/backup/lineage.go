@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -39,7 +39,7 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	if err != nil {
 		return Lineage{}, err
 	}
-	if view.Level() == command.Level1 {
+	if view.Level() == levels.First {
 		return Lineage{}, directory.Unavailable(time.Second, nil,
 			"backups require ledger level 2 or higher; the level is raised only when all nodes are running")
 	}

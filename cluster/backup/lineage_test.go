@@ -18,6 +18,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/test/fakeclock"
 )
@@ -396,15 +397,15 @@ func TestStore_timesOutIfLocationHangs(t *testing.T) {
 
 func TestReadLineage(t *testing.T) {
 	identity := state.Identity{Region: "eu", Cluster: "c1"}
-	ledger := fsmtest.New(t, identity, command.Level1)
+	ledger := fsmtest.New(t, identity, levels.First)
 	if _, err := ReadLineage(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
 		t.Errorf("a ledger at level 1: %v", err)
 	}
-	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, command.Level8)); err != nil ||
+	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, levels.V0_11)); err != nil ||
 		!l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)
 	}
-	ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	if l, err := ReadLineage(t.Context(), ledger); err != nil || l.Founded.IsZero() || l.Restored {
 		t.Errorf("a new ledger: %+v, %v", l, err)
 	}
@@ -425,7 +426,7 @@ func TestReadLineage(t *testing.T) {
 }
 
 func TestReadLineage_usesOldestJoinTimeAfterUpgrade(t *testing.T) {
-	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, command.Level8)
+	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "c1"}, levels.V0_11)
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-2"}})
 	ledger.MustApply("", &command.NoteNodes{Names: []string{"eu-1"}})
 	oldest, _ := ledger.FSM.View().KnownNode("eu-2")

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"domicile/cluster"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/port"
@@ -276,7 +276,7 @@ func (c *Cluster) WaitIdle() {
 	for _, i := range c.Running() {
 		Eventually(c.t, c.nodes[i].name+" is at the highest level and knows about all other nodes", func() bool {
 			view, err := c.Node(i).View(c.t.Context(), state.Local())
-			return err == nil && view.Level() == command.MaxLevel &&
+			return err == nil && view.Level() == levels.Max &&
 				len(slices.Collect(view.KnownNodes())) == len(c.Node(i).Members())
 		}, nil)
 	}

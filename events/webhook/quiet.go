@@ -3,10 +3,10 @@ package webhook
 import (
 	"context"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/service/ledger"
 )
 
 // PrepareEndOfQuietMode makes a snapshot due for every webhook of a restored region below level 17. From that level on, the ledger

@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"domicile/admin/admintest"
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/events/webhook"
 	"domicile/fsm/command"
@@ -28,6 +27,7 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
+	"domicile/service/ledger"
 	"domicile/test/fakeclock"
 )
 

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/admin/disclosure"
-	"domicile/admin/ledger"
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -19,6 +17,8 @@ import (
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
+	"domicile/service/disclosure"
+	"domicile/service/ledger"
 )
 
 // Deps holds the dependencies of a Service.

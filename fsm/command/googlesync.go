@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -75,7 +76,7 @@ func (b *BeginGoogleRun) fields(f wire.Fields) {
 		f.Bool(&m.Absent)
 		f.Later(wire.Level21, func(f wire.Fields) { f.Bool(&m.Excluded) })
 	})
-	f.Later(wire.Level25, func(f wire.Fields) {
+	f.Later(levels.V0_42, func(f wire.Fields) {
 		wire.List(f, &b.Bindings, record.GoogleBinding)
 		wire.List(f, &b.Questions, func(f wire.Fields, question *HoldSignIn) { question.fields(f) })
 		wire.TextList(f, &b.Settled)

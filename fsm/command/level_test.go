@@ -12,21 +12,22 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 // Each sample command must require exactly the level that introduced it. With a lower level, the command could reach
 // nodes that run an older release and make them halt.
 func TestCommand_EncodeWithLevel(t *testing.T) {
 	for _, p := range allSamples() {
-		want := uint64(command.Level2)
+		want := uint64(levels.V0_2)
 		switch {
 		case slices.Contains(level1Samples, p), slices.Contains(reusedRecordSamples, p), p.Kind() == command.KindRaiseLevel:
 			want = 1
 		case slices.Contains(level25Samples, p), slices.Contains(certificateSamples, p), slices.Contains(signInDetailsSamples, p),
 			slices.Contains(streamSamples, p), slices.Contains(replacementSamples, p), slices.Contains(assertionSamples, p):
-			want = command.Level25
+			want = levels.V0_42
 		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
-			want = command.Level8
+			want = levels.V0_11
 		case p == reinvitationSample:
 			want = command.Level4
 		case p == googleExclusionSample:
@@ -35,7 +36,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			slices.Contains(level24Samples, p) && p.Kind() == command.KindBeginGoogleRun:
 			want = command.Level20
 		case slices.Contains(level21Samples, p), slices.Contains(level22Samples, p), slices.Contains(level24Samples, p):
-			want = command.Level1
+			want = levels.First
 		case slices.Contains(level20Samples, p):
 			want = command.Level20
 		case slices.Contains(level19Samples, p):
@@ -57,13 +58,13 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		case slices.Contains(level9Samples, p):
 			want = command.Level9
 		case slices.Contains(level8Samples, p):
-			want = command.Level8
+			want = levels.V0_11
 		case slices.Contains(level7Samples, p), slices.Contains(level16Samples, p): // Level 16 added no fields.
 			want = command.Level7
 		case slices.Contains(level6Samples, p):
 			want = command.Level6
 		case slices.Contains(level5Samples, p):
-			want = command.Level5
+			want = levels.V0_5
 		case slices.Contains(level4Samples, p), slices.Contains(level14Samples, p), p == switchBackSample: // Level 14 added no fields.
 			want = command.Level4
 		case slices.Contains(level3Samples, p):

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -97,7 +98,7 @@ func (r *RecordRefusals) fields(f wire.Fields) {
 		wire.Text(f, &row.Address)
 		f.Later(wire.Level3, func(f wire.Fields) {
 			wire.Text(f, &row.Measures)
-			f.Later(wire.Level25, func(f wire.Fields) {
+			f.Later(levels.V0_42, func(f wire.Fields) {
 				wire.Uint(f, &row.Rule)
 				record.SignInDetails(f, &row.Details)
 			})

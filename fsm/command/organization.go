@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -29,14 +30,14 @@ func (o *OrganizationFields) fields(f wire.Fields) {
 	wire.Uint(f, &o.DeletePolicy)
 	f.Bool(&o.SingleToken)
 	wire.Text(f, &o.Plan)
-	f.Later(wire.Level2, func(f wire.Fields) {
+	f.Later(levels.V0_2, func(f wire.Fields) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
 		wire.TextList(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
-		f.Later(wire.Level5, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			f.Bool(&o.Suspended)
 			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(o), nil)
 		})
@@ -119,5 +120,5 @@ func (r *MoveRoot) fields(f wire.Fields) {
 	f.Fixed(r.Challenge[:])
 	wire.Int(f, &r.ChallengeExpiry)
 	wire.Uint(f, &r.RevertSeq)
-	f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &r.Era) })
+	f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &r.Era) })
 }

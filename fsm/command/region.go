@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -75,7 +76,7 @@ func (p *PutSettings) fields(f wire.Fields) {
 	wire.Int(f, &p.RequestRate)
 	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.UintList(f, &p.ProviderPorts)
-		f.Later(wire.Level5, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.Uint(f, &p.EventDays)
 			wire.Uint(f, &p.EventMegabytes)
 			f.Later(wire.Level11, func(f wire.Fields) {

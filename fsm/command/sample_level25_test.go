@@ -3,6 +3,7 @@ package command_test
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func sampleProfile(name, externalID string, active bool) *command.UserFields {
@@ -27,7 +28,7 @@ var reusedRecordSamples = []command.Payload{
 }
 
 var level25Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level25},
+	&command.RaiseLevel{Level: levels.V0_42},
 	&command.BlockUser{ID: "leaver", Blocked: true},
 	&command.ConfirmUser{ID: "leaver"},
 	&command.ConfirmUser{ID: "leaver", NewID: "hire"},

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // streamSamples create a log stream as a ledger's third command, and record a batch.
@@ -26,7 +27,7 @@ func TestCommand_addressNeedsLevel25(t *testing.T) {
 	c.Address, c.ProtectOwners = "192.0.2.7", true
 	encoded, level := c.EncodeWithLevel()
 	decoded, err := command.Decode(string(encoded))
-	if err != nil || level != command.Level25 || decoded.Address != c.Address || decoded.Actor != c.Actor || !decoded.ProtectOwners {
+	if err != nil || level != levels.V0_42 || decoded.Address != c.Address || decoded.Actor != c.Actor || !decoded.ProtectOwners {
 		t.Errorf("decoded %+v at level %d: %v", decoded, level, err)
 	}
 }

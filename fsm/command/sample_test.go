@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -127,7 +128,7 @@ func sampleNote() *directory.SyncNote {
 
 // level14Samples has no new kinds, because level 14 changes only how existing ones are applied.
 var level14Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level14},
+	&command.RaiseLevel{Level: levels.V0_19},
 	&command.CreateUser{
 		ID: "user-invited", Source: directory.SourceInvited,
 		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example"},
@@ -226,7 +227,7 @@ var level23Samples = []command.Payload{&command.RaiseLevel{Level: command.Level2
 
 // level24Samples create a user with a managed ID, whom the samples of level 22 link to another account.
 var level24Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level24},
+	&command.RaiseLevel{Level: levels.V0_41},
 	&command.CreateUser{ID: "leaver", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "dlee", UserNameKey: "dlee", ExternalID: "1002", Attributes: "{}",
 	}},

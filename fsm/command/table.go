@@ -3,27 +3,23 @@ package command
 import (
 	"strconv"
 
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
 // The levels of the ledger. Each feature requires the level that introduced it, and services check the level with
 // View.Level. A released level never changes, so new kinds, fields and rules must be added to an unreleased level.
 const (
-	Level1 = wire.Level1
-	Level2 = wire.Level2
 	Level3 = wire.Level3
 	Level4 = wire.Level4
-	Level5 = wire.Level5
 	Level6 = wire.Level6
 
 	Level7  = wire.Level7
-	Level8  = wire.Level8
 	Level9  = wire.Level9
 	Level10 = wire.Level10
 	Level11 = wire.Level11
 	Level12 = wire.Level12
 	Level13 = wire.Level13
-	Level14 = wire.Level14
 	Level15 = wire.Level15
 	Level16 = wire.Level16
 	Level17 = wire.Level17
@@ -33,12 +29,7 @@ const (
 	Level21 = wire.Level21
 	Level22 = wire.Level22
 	Level23 = wire.Level23
-	Level24 = wire.Level24
-	Level25 = wire.Level25
 )
-
-// MaxLevel is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-const MaxLevel = Level25
 
 // kindInfo describes a command kind.
 type kindInfo struct {
@@ -58,66 +49,66 @@ func newPayload[T any, P interface {
 
 // table describes each command kind. Any kind that is not listed is treated as unknown.
 var table = [...]kindInfo{
-	KindRaiseLevel:         {"raise_level", wire.Level1, neverRevokes, newPayload[RaiseLevel]},
-	KindCreateOrganization: {"create_organization", wire.Level1, neverRevokes, newPayload[CreateOrganization]},
+	KindRaiseLevel:         {"raise_level", levels.First, neverRevokes, newPayload[RaiseLevel]},
+	KindCreateOrganization: {"create_organization", levels.First, neverRevokes, newPayload[CreateOrganization]},
 	// Revokes access because it can pause SCIM, change the plan or restrict sign-in.
-	KindUpdateOrganization: {"update_organization", wire.Level1, alwaysRevokes, newPayload[UpdateOrganization]},
-	KindDeleteOrganization: {"delete_organization", wire.Level1, alwaysRevokes, newPayload[DeleteOrganization]},
+	KindUpdateOrganization: {"update_organization", levels.First, alwaysRevokes, newPayload[UpdateOrganization]},
+	KindDeleteOrganization: {"delete_organization", levels.First, alwaysRevokes, newPayload[DeleteOrganization]},
 	// Revokes access because a new token can replace existing ones.
-	KindCreateToken:      {"create_token", wire.Level1, alwaysRevokes, newPayload[CreateToken]},
-	KindRevokeToken:      {"revoke_token", wire.Level1, alwaysRevokes, newPayload[RevokeToken]},
-	KindPutConnection:    {"put_connection", wire.Level1, alwaysRevokes, newPayload[PutConnection]},
-	KindDeleteConnection: {"delete_connection", wire.Level1, alwaysRevokes, newPayload[DeleteConnection]},
-	KindCreateUser:       {"create_user", wire.Level1, neverRevokes, newPayload[CreateUser]},
-	KindReplaceUser:      {"replace_user", wire.Level1, deactivatesOrAdoptsUser, newPayload[ReplaceUser]},
-	KindDeleteUser:       {"delete_user", wire.Level1, alwaysRevokes, newPayload[DeleteUser]},
-	KindCreateGroup:      {"create_group", wire.Level1, neverRevokes, newPayload[CreateGroup]},
-	KindUpdateGroup:      {"update_group", wire.Level1, removesMembers, newPayload[UpdateGroup]},
-	KindDeleteGroup:      {"delete_group", wire.Level1, alwaysRevokes, newPayload[DeleteGroup]},
-	KindOpenSession:      {"open_session", wire.Level1, replacesSessionOrGroups, newPayload[OpenSession]},
-	KindCloseSession:     {"close_session", wire.Level1, alwaysRevokes, newPayload[CloseSession]},
+	KindCreateToken:      {"create_token", levels.First, alwaysRevokes, newPayload[CreateToken]},
+	KindRevokeToken:      {"revoke_token", levels.First, alwaysRevokes, newPayload[RevokeToken]},
+	KindPutConnection:    {"put_connection", levels.First, alwaysRevokes, newPayload[PutConnection]},
+	KindDeleteConnection: {"delete_connection", levels.First, alwaysRevokes, newPayload[DeleteConnection]},
+	KindCreateUser:       {"create_user", levels.First, neverRevokes, newPayload[CreateUser]},
+	KindReplaceUser:      {"replace_user", levels.First, deactivatesOrAdoptsUser, newPayload[ReplaceUser]},
+	KindDeleteUser:       {"delete_user", levels.First, alwaysRevokes, newPayload[DeleteUser]},
+	KindCreateGroup:      {"create_group", levels.First, neverRevokes, newPayload[CreateGroup]},
+	KindUpdateGroup:      {"update_group", levels.First, removesMembers, newPayload[UpdateGroup]},
+	KindDeleteGroup:      {"delete_group", levels.First, alwaysRevokes, newPayload[DeleteGroup]},
+	KindOpenSession:      {"open_session", levels.First, replacesSessionOrGroups, newPayload[OpenSession]},
+	KindCloseSession:     {"close_session", levels.First, alwaysRevokes, newPayload[CloseSession]},
 	// Revokes access because it can remove features from plans.
-	KindPutSettings:          {"put_settings", wire.Level1, alwaysRevokes, newPayload[PutSettings]},
-	KindCreateSCIMClient:     {"create_client", wire.Level1, neverRevokes, newPayload[CreateSCIMClient]},
-	KindDeleteSCIMClient:     {"delete_client", wire.Level1, alwaysRevokes, newPayload[DeleteSCIMClient]},
-	KindTouchTokens:          {"touch_tokens", wire.Level1, neverRevokes, newPayload[TouchTokens]},
-	KindPutSchema:            {"put_schema", wire.Level1, neverRevokes, newPayload[PutSchema]},
-	KindDeleteSchema:         {"delete_schema", wire.Level1, neverRevokes, newPayload[DeleteSchema]},
-	KindStageMembers:         {"stage_members", wire.Level1, neverRevokes, newPayload[StageMembers]},
-	KindAppendSyncLog:        {"append_sync_log", wire.Level1, neverRevokes, newPayload[AppendSyncLog]},
-	KindMarkNotified:         {"mark_notified", wire.Level1, neverRevokes, newPayload[MarkNotified]},
-	KindRestoreUser:          {"restore_user", wire.Level1, neverRevokes, newPayload[RestoreUser]},
-	KindEraseUser:            {"erase_user", wire.Level1, alwaysRevokes, newPayload[EraseUser]},
-	KindConvertUsers:         {"convert_users", wire.Level1, alwaysRevokes, newPayload[ConvertUsers]},
-	KindRenameUsers:          {"rename_users", wire.Level1, neverRevokes, newPayload[RenameUsers]},
-	KindPutConnectionRequest: {"put_request", wire.Level2, neverRevokes, newPayload[PutConnectionRequest]},
+	KindPutSettings:          {"put_settings", levels.First, alwaysRevokes, newPayload[PutSettings]},
+	KindCreateSCIMClient:     {"create_client", levels.First, neverRevokes, newPayload[CreateSCIMClient]},
+	KindDeleteSCIMClient:     {"delete_client", levels.First, alwaysRevokes, newPayload[DeleteSCIMClient]},
+	KindTouchTokens:          {"touch_tokens", levels.First, neverRevokes, newPayload[TouchTokens]},
+	KindPutSchema:            {"put_schema", levels.First, neverRevokes, newPayload[PutSchema]},
+	KindDeleteSchema:         {"delete_schema", levels.First, neverRevokes, newPayload[DeleteSchema]},
+	KindStageMembers:         {"stage_members", levels.First, neverRevokes, newPayload[StageMembers]},
+	KindAppendSyncLog:        {"append_sync_log", levels.First, neverRevokes, newPayload[AppendSyncLog]},
+	KindMarkNotified:         {"mark_notified", levels.First, neverRevokes, newPayload[MarkNotified]},
+	KindRestoreUser:          {"restore_user", levels.First, neverRevokes, newPayload[RestoreUser]},
+	KindEraseUser:            {"erase_user", levels.First, alwaysRevokes, newPayload[EraseUser]},
+	KindConvertUsers:         {"convert_users", levels.First, alwaysRevokes, newPayload[ConvertUsers]},
+	KindRenameUsers:          {"rename_users", levels.First, neverRevokes, newPayload[RenameUsers]},
+	KindPutConnectionRequest: {"put_request", levels.V0_2, neverRevokes, newPayload[PutConnectionRequest]},
 	// Revokes access because it can disable a connection or replace its settings.
-	KindStepConnectionRequest:   {"step_request", wire.Level2, alwaysRevokes, newPayload[StepConnectionRequest]},
-	KindDeleteConnectionRequest: {"delete_request", wire.Level2, neverRevokes, newPayload[DeleteConnectionRequest]},
-	KindPutDomain:               {"put_domain", wire.Level2, neverRevokes, newPayload[PutDomain]},
-	KindCheckDomain:             {"look_domain", wire.Level2, neverRevokes, newPayload[CheckDomain]},
-	KindDeleteDomain:            {"delete_domain", wire.Level2, alwaysRevokes, newPayload[DeleteDomain]},
-	KindEndSessions:             {"end_sessions", wire.Level2, alwaysRevokes, newPayload[EndSessions]},
-	KindTouchSessions:           {"touch_sessions", wire.Level2, neverRevokes, newPayload[TouchSessions]},
-	KindCountAttempt:            {"count_attempt", wire.Level2, neverRevokes, newPayload[CountAttempt]},
-	KindPutPasskey:              {"put_passkey", wire.Level2, neverRevokes, newPayload[PutPasskey]},
-	KindDeletePasskey:           {"delete_passkey", wire.Level2, alwaysRevokes, newPayload[DeletePasskey]},
+	KindStepConnectionRequest:   {"step_request", levels.V0_2, alwaysRevokes, newPayload[StepConnectionRequest]},
+	KindDeleteConnectionRequest: {"delete_request", levels.V0_2, neverRevokes, newPayload[DeleteConnectionRequest]},
+	KindPutDomain:               {"put_domain", levels.V0_2, neverRevokes, newPayload[PutDomain]},
+	KindCheckDomain:             {"look_domain", levels.V0_2, neverRevokes, newPayload[CheckDomain]},
+	KindDeleteDomain:            {"delete_domain", levels.V0_2, alwaysRevokes, newPayload[DeleteDomain]},
+	KindEndSessions:             {"end_sessions", levels.V0_2, alwaysRevokes, newPayload[EndSessions]},
+	KindTouchSessions:           {"touch_sessions", levels.V0_2, neverRevokes, newPayload[TouchSessions]},
+	KindCountAttempt:            {"count_attempt", levels.V0_2, neverRevokes, newPayload[CountAttempt]},
+	KindPutPasskey:              {"put_passkey", levels.V0_2, neverRevokes, newPayload[PutPasskey]},
+	KindDeletePasskey:           {"delete_passkey", levels.V0_2, alwaysRevokes, newPayload[DeletePasskey]},
 	// Revokes access because it invalidates the old recovery codes.
-	KindPutRecovery:       {"put_recovery", wire.Level2, alwaysRevokes, newPayload[PutRecovery]},
-	KindOpenLocalSession:  {"open_local_session", wire.Level2, replacesLocalSession, newPayload[OpenLocalSession]},
-	KindDeleteLink:        {"delete_link", wire.Level2, alwaysRevokes, newPayload[DeleteLink]},
-	KindPutProvider:       {"put_provider", wire.Level2, neverRevokes, newPayload[PutProvider]},
-	KindPutSigningKey:     {"put_signing_key", wire.Level2, neverRevokes, newPayload[PutSigningKey]},
-	KindPutApplication:    {"put_application", wire.Level2, alwaysRevokes, newPayload[PutApplication]},
-	KindDeleteApplication: {"delete_application", wire.Level2, alwaysRevokes, newPayload[DeleteApplication]},
-	KindJoinSession:       {"join_session", wire.Level2, neverRevokes, newPayload[JoinSession]},
-	KindAckMessages:       {"finish_errands", wire.Level2, neverRevokes, newPayload[AckMessages]},
-	KindRemindSecret:      {"remind_secret", wire.Level2, neverRevokes, newPayload[RemindSecret]},
-	KindDeleteCredentials: {"delete_credentials", wire.Level2, alwaysRevokes, newPayload[DeleteCredentials]},
-	KindPutSetupLink:      {"put_setup_link", wire.Level2, neverRevokes, newPayload[PutSetupLink]},
-	KindRecordRefusals:    {"record_refusals", wire.Level2, neverRevokes, newPayload[RecordRefusals]},
-	KindOfferAlgorithm:    {"offer_algorithm", wire.Level2, neverRevokes, newPayload[OfferAlgorithm]},
-	KindPinAlgorithm:      {"pin_algorithm", wire.Level2, neverRevokes, newPayload[PinAlgorithm]},
+	KindPutRecovery:       {"put_recovery", levels.V0_2, alwaysRevokes, newPayload[PutRecovery]},
+	KindOpenLocalSession:  {"open_local_session", levels.V0_2, replacesLocalSession, newPayload[OpenLocalSession]},
+	KindDeleteLink:        {"delete_link", levels.V0_2, alwaysRevokes, newPayload[DeleteLink]},
+	KindPutProvider:       {"put_provider", levels.V0_2, neverRevokes, newPayload[PutProvider]},
+	KindPutSigningKey:     {"put_signing_key", levels.V0_2, neverRevokes, newPayload[PutSigningKey]},
+	KindPutApplication:    {"put_application", levels.V0_2, alwaysRevokes, newPayload[PutApplication]},
+	KindDeleteApplication: {"delete_application", levels.V0_2, alwaysRevokes, newPayload[DeleteApplication]},
+	KindJoinSession:       {"join_session", levels.V0_2, neverRevokes, newPayload[JoinSession]},
+	KindAckMessages:       {"finish_errands", levels.V0_2, neverRevokes, newPayload[AckMessages]},
+	KindRemindSecret:      {"remind_secret", levels.V0_2, neverRevokes, newPayload[RemindSecret]},
+	KindDeleteCredentials: {"delete_credentials", levels.V0_2, alwaysRevokes, newPayload[DeleteCredentials]},
+	KindPutSetupLink:      {"put_setup_link", levels.V0_2, neverRevokes, newPayload[PutSetupLink]},
+	KindRecordRefusals:    {"record_refusals", levels.V0_2, neverRevokes, newPayload[RecordRefusals]},
+	KindOfferAlgorithm:    {"offer_algorithm", levels.V0_2, neverRevokes, newPayload[OfferAlgorithm]},
+	KindPinAlgorithm:      {"pin_algorithm", levels.V0_2, neverRevokes, newPayload[PinAlgorithm]},
 	KindPutRole:           {"put_role", wire.Level4, neverRevokes, newPayload[PutRole]},
 	KindDeleteRole:        {"delete_role", wire.Level4, neverRevokes, newPayload[DeleteRole]},
 	KindPutTeam:           {"put_team", wire.Level4, neverRevokes, newPayload[PutTeam]},
@@ -133,15 +124,15 @@ var table = [...]kindInfo{
 	KindConfirmPhone:     {"confirm_phone", wire.Level4, neverRevokes, newPayload[ConfirmPhone]},
 	KindMoveRoot:         {"move_root", wire.Level4, alwaysRevokes, newPayload[MoveRoot]}, // ends the root user's sessions
 	KindStepProvisioning: {"step_scim", wire.Level4, disablesSCIM, newPayload[StepProvisioning]},
-	KindCreateKey:        {"create_key", wire.Level5, neverRevokes, newPayload[CreateKey]},
-	KindOpenKey:          {"open_key", wire.Level5, neverRevokes, newPayload[OpenKey]},
-	KindDeleteKey:        {"delete_key", wire.Level5, alwaysRevokes, newPayload[DeleteKey]},
-	KindNoteBackup:       {"note_backup", wire.Level5, neverRevokes, newPayload[NoteBackup]},
+	KindCreateKey:        {"create_key", levels.V0_5, neverRevokes, newPayload[CreateKey]},
+	KindOpenKey:          {"open_key", levels.V0_5, neverRevokes, newPayload[OpenKey]},
+	KindDeleteKey:        {"delete_key", levels.V0_5, alwaysRevokes, newPayload[DeleteKey]},
+	KindNoteBackup:       {"note_backup", levels.V0_5, neverRevokes, newPayload[NoteBackup]},
 	// Revokes access because the old email address can no longer be used to sign in.
-	KindMoveUser:      {"move_user", wire.Level5, alwaysRevokes, newPayload[MoveUser]},
-	KindPutWebhook:    {"put_webhook", wire.Level5, neverRevokes, newPayload[PutWebhook]},
-	KindDeleteWebhook: {"delete_webhook", wire.Level5, neverRevokes, newPayload[DeleteWebhook]},
-	KindAckWebhook:    {"ack_webhook", wire.Level5, neverRevokes, newPayload[AckWebhook]},
+	KindMoveUser:      {"move_user", levels.V0_5, alwaysRevokes, newPayload[MoveUser]},
+	KindPutWebhook:    {"put_webhook", levels.V0_5, neverRevokes, newPayload[PutWebhook]},
+	KindDeleteWebhook: {"delete_webhook", levels.V0_5, neverRevokes, newPayload[DeleteWebhook]},
+	KindAckWebhook:    {"ack_webhook", levels.V0_5, neverRevokes, newPayload[AckWebhook]},
 	KindNoteNodes:     {"note_nodes", wire.Level6, neverRevokes, newPayload[NoteNodes]},
 	// Revokes access because the node's certificate is no longer accepted.
 	KindRemoveNode:  {"remove_node", wire.Level6, alwaysRevokes, newPayload[RemoveNode]},
@@ -155,16 +146,16 @@ var table = [...]kindInfo{
 	KindArrive: {"arrive", wire.Level7, alwaysRevokes, newPayload[Arrive]},
 	KindReseal: {"reseal", wire.Level7, neverRevokes, newPayload[Reseal]},
 	// Counts as a revocation because applications must stop trusting the old reference ID.
-	KindPutReferences: {"put_references", wire.Level8, alwaysRevokes, newPayload[PutReferences]},
+	KindPutReferences: {"put_references", levels.V0_11, alwaysRevokes, newPayload[PutReferences]},
 	// Not treated as a revocation, because only the ledger validates refresh tokens. A lagging node therefore cannot
 	// accept a revoked token.
-	KindRotateRefresh: {"rotate_refresh", wire.Level8, neverRevokes, newPayload[RotateRefresh]},
-	KindPutBrand:      {"put_brand", wire.Level8, neverRevokes, newPayload[PutBrand]},
+	KindRotateRefresh: {"rotate_refresh", levels.V0_11, neverRevokes, newPayload[RotateRefresh]},
+	KindPutBrand:      {"put_brand", levels.V0_11, neverRevokes, newPayload[PutBrand]},
 
-	KindImport:      {"import", wire.Level8, alwaysRevokes, newPayload[Import]}, // some steps may revoke access
-	KindPutSCIMID:   {"put_scim_id", wire.Level8, neverRevokes, newPayload[PutSCIMID]},
-	KindPutSCIMPath: {"put_scim_path", wire.Level8, alwaysRevokes, newPayload[PutSCIMPath]}, // the old path is no longer served
-	KindPutLink:     {"put_link", wire.Level8, neverRevokes, newPayload[PutLink]},
+	KindImport:      {"import", levels.V0_11, alwaysRevokes, newPayload[Import]}, // some steps may revoke access
+	KindPutSCIMID:   {"put_scim_id", levels.V0_11, neverRevokes, newPayload[PutSCIMID]},
+	KindPutSCIMPath: {"put_scim_path", levels.V0_11, alwaysRevokes, newPayload[PutSCIMPath]}, // the old path is no longer served
+	KindPutLink:     {"put_link", levels.V0_11, neverRevokes, newPayload[PutLink]},
 
 	KindKeepNode: {"keep_node", wire.Level9, neverRevokes, newPayload[KeepNode]},
 
@@ -199,35 +190,35 @@ var table = [...]kindInfo{
 	KindBeginGoogleRun:   {"begin_google_run", wire.Level20, neverRevokes, newPayload[BeginGoogleRun]},
 	KindReportGoogleRun:  {"report_google_run", wire.Level20, neverRevokes, newPayload[ReportGoogleRun]},
 
-	KindBlockUser:     {"block_user", wire.Level25, alwaysRevokes, newPayload[BlockUser]},
-	KindConfirmUser:   {"confirm_user", wire.Level25, alwaysRevokes, newPayload[ConfirmUser]},
-	KindHoldSignIn:    {"hold_sign_in", wire.Level25, neverRevokes, newPayload[HoldSignIn]},
-	KindDeclineHold:   {"decline_hold", wire.Level25, alwaysRevokes, newPayload[DeclineHold]},
-	KindAllowAccount:  {"allow_account", wire.Level25, neverRevokes, newPayload[AllowAccount]},
-	KindLinkAccount:   {"link_account", wire.Level25, alwaysRevokes, newPayload[LinkAccount]},
-	KindRemindHolds:   {"remind_holds", wire.Level25, neverRevokes, newPayload[RemindHolds]},
-	KindAllowTakeover: {"allow_takeover", wire.Level25, neverRevokes, newPayload[AllowTakeover]},
-	KindNoteNewIDs:    {"note_new_ids", wire.Level25, neverRevokes, newPayload[NoteNewIDs]},
+	KindBlockUser:     {"block_user", levels.V0_42, alwaysRevokes, newPayload[BlockUser]},
+	KindConfirmUser:   {"confirm_user", levels.V0_42, alwaysRevokes, newPayload[ConfirmUser]},
+	KindHoldSignIn:    {"hold_sign_in", levels.V0_42, neverRevokes, newPayload[HoldSignIn]},
+	KindDeclineHold:   {"decline_hold", levels.V0_42, alwaysRevokes, newPayload[DeclineHold]},
+	KindAllowAccount:  {"allow_account", levels.V0_42, neverRevokes, newPayload[AllowAccount]},
+	KindLinkAccount:   {"link_account", levels.V0_42, alwaysRevokes, newPayload[LinkAccount]},
+	KindRemindHolds:   {"remind_holds", levels.V0_42, neverRevokes, newPayload[RemindHolds]},
+	KindAllowTakeover: {"allow_takeover", levels.V0_42, neverRevokes, newPayload[AllowTakeover]},
+	KindNoteNewIDs:    {"note_new_ids", levels.V0_42, neverRevokes, newPayload[NoteNewIDs]},
 
-	KindAnswerGoogleQuestion: {"answer_google_question", wire.Level25, alwaysRevokes, newPayload[AnswerGoogleQuestion]},
+	KindAnswerGoogleQuestion: {"answer_google_question", levels.V0_42, alwaysRevokes, newPayload[AnswerGoogleQuestion]},
 
-	KindStartReplacement: {"start_replacement", wire.Level25, neverRevokes, newPayload[StartReplacement]},
-	KindStartHandover:    {"start_handover", wire.Level25, neverRevokes, newPayload[StartHandover]},
-	KindEndReplacement:   {"end_replacement", wire.Level25, neverRevokes, newPayload[EndReplacement]},
-	KindRecordClaims:     {"record_claims", wire.Level25, neverRevokes, newPayload[RecordClaims]},
-	KindRemoveLeftover:   {"remove_leftover", wire.Level25, alwaysRevokes, newPayload[RemoveLeftover]},
+	KindStartReplacement: {"start_replacement", levels.V0_42, neverRevokes, newPayload[StartReplacement]},
+	KindStartHandover:    {"start_handover", levels.V0_42, neverRevokes, newPayload[StartHandover]},
+	KindEndReplacement:   {"end_replacement", levels.V0_42, neverRevokes, newPayload[EndReplacement]},
+	KindRecordClaims:     {"record_claims", levels.V0_42, neverRevokes, newPayload[RecordClaims]},
+	KindRemoveLeftover:   {"remove_leftover", levels.V0_42, alwaysRevokes, newPayload[RemoveLeftover]},
 
-	KindAddSignInGroups: {"add_sign_in_groups", wire.Level25, neverRevokes, newPayload[AddSignInGroups]},
+	KindAddSignInGroups: {"add_sign_in_groups", levels.V0_42, neverRevokes, newPayload[AddSignInGroups]},
 
-	KindOpenAssertedGrant: {"open_asserted_grant", wire.Level25, neverRevokes, newPayload[OpenAssertedGrant]},
-	KindOpenAgentGrant:    {"open_agent_grant", wire.Level25, neverRevokes, newPayload[OpenAgentGrant]},
+	KindOpenAssertedGrant: {"open_asserted_grant", levels.V0_42, neverRevokes, newPayload[OpenAssertedGrant]},
+	KindOpenAgentGrant:    {"open_agent_grant", levels.V0_42, neverRevokes, newPayload[OpenAgentGrant]},
 
-	KindRepairTime:   {"repair_time", wire.Level25, alwaysRevokes, newPayload[RepairTime]},
-	KindNoteTimeJump: {"note_time_jump", wire.Level25, neverRevokes, newPayload[NoteTimeJump]},
+	KindRepairTime:   {"repair_time", levels.V0_42, alwaysRevokes, newPayload[RepairTime]},
+	KindNoteTimeJump: {"note_time_jump", levels.V0_42, neverRevokes, newPayload[NoteTimeJump]},
 
-	KindMarkCredentialRetired: {"mark_credential_retired", wire.Level25, neverRevokes, newPayload[MarkCredentialRetired]},
-	KindNoteCertificateSwitch: {"note_certificate_switch", wire.Level25, neverRevokes, newPayload[NoteCertificateSwitch]},
-	KindRecordConnectionTest:  {"record_connection_test", wire.Level25, neverRevokes, newPayload[RecordConnectionTest]},
+	KindMarkCredentialRetired: {"mark_credential_retired", levels.V0_42, neverRevokes, newPayload[MarkCredentialRetired]},
+	KindNoteCertificateSwitch: {"note_certificate_switch", levels.V0_42, neverRevokes, newPayload[NoteCertificateSwitch]},
+	KindRecordConnectionTest:  {"record_connection_test", levels.V0_42, neverRevokes, newPayload[RecordConnectionTest]},
 }
 
 // AllKinds returns all known kinds.

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -31,7 +32,7 @@ func (p *PutWebhook) fields(f wire.Fields) {
 	wire.Blob(f, &p.Previous)
 	f.Bool(&p.SetCursor)
 	record.EventPosition(f, &p.From)
-	f.Later(wire.Level25, func(f wire.Fields) { wire.Blob(f, &p.NewHeaderValue) })
+	f.Later(levels.V0_42, func(f wire.Fields) { wire.Blob(f, &p.NewHeaderValue) })
 }
 
 // DeleteWebhook deletes a webhook of the organization or the region.
@@ -61,6 +62,6 @@ func (w *AckWebhook) fields(f wire.Fields) {
 	wire.List(f, &w.Attempts, record.Delivery)
 	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Int(f, &w.Resume)
-		f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &w.Reported) })
+		f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &w.Reported) })
 	})
 }

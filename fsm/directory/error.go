@@ -69,7 +69,7 @@ type Error struct {
 }
 
 // Conflict is the cause of a conflict, and the resource that is in the way. The resource may belong to another
-// organization, so package admin/conflict decides what a caller learns about it.
+// organization, so package service/conflict decides what a caller learns about it.
 type Conflict struct {
 	Code         string
 	Organization OrganizationID // the organization of the existing resource

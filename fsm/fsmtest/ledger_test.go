@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -40,7 +41,7 @@ func acmeExists(t *testing.T, l *Ledger, seq uint64) bool {
 }
 
 func TestLedger_appliesCommandsAtClockTime(t *testing.T) {
-	l := newLedger(t, command.MaxLevel)
+	l := newLedger(t, levels.Max)
 	noon := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	l.Stop(noon)
 	l.Advance(time.Minute)
@@ -64,7 +65,7 @@ func TestLedger_appliesCommandsAtClockTime(t *testing.T) {
 
 // An unavailable ledger rejects reads and writes, but MustApply still works.
 func TestLedger_SetUnavailable(t *testing.T) {
-	l := newLedger(t, command.MaxLevel)
+	l := newLedger(t, levels.Max)
 	l.SetUnavailable(true)
 	_, viewErr := l.View(t.Context(), state.Local())
 	_, proposeErr := l.Propose(t.Context(), command.Command{Organization: acme, Payload: newCreateOrganizationCommand("acme")})
@@ -82,7 +83,7 @@ func TestLedger_SetUnavailable(t *testing.T) {
 
 // Hooks can block a command or drop its response. A retry with the same request ID is applied only once.
 func TestLedger_hooksInjectErrors(t *testing.T) {
-	l := newLedger(t, command.MaxLevel)
+	l := newLedger(t, levels.Max)
 	c := command.Command{Organization: acme, RequestID: command.RequestID{1}, Payload: newCreateOrganizationCommand("acme")}
 	injected := errors.New("fault")
 	fail := func(command.Command) error { return injected }
@@ -108,7 +109,7 @@ func TestLedger_rejectsCommandsAboveItsLevel(t *testing.T) {
 	if _, err := l.Propose(t.Context(), request); !errors.Is(err, errLevel) {
 		t.Errorf("%v", err)
 	}
-	l.MustApply("", &command.RaiseLevel{Level: command.Level2})
+	l.MustApply("", &command.RaiseLevel{Level: levels.V0_2})
 	if _, err := l.Propose(t.Context(), request); errors.Is(err, errLevel) {
 		t.Errorf("after the level was raised: %v", err)
 	}

@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -20,7 +21,7 @@ func Application(f wire.Fields, a *directory.Application) {
 		wire.Text(f, &a.InitiateURI)
 		f.Bool(&a.Default)
 		wire.Text(f, &a.Description)
-		f.Later(wire.Level8, func(f wire.Fields) {
+		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.Text(f, &a.Algorithm)
 			f.Bool(&a.RefreshTokens)
 			wire.TextList(f, &a.Attributes)
@@ -42,7 +43,7 @@ func Application(f wire.Fields, a *directory.Application) {
 // LaterApplicationFields reads or writes the application fields that were added at level 25 or later. They come last in both
 // commands and snapshots.
 func LaterApplicationFields(f wire.Fields, a *directory.ApplicationFields) {
-	f.Later(wire.Level25, func(f wire.Fields) {
+	f.Later(levels.V0_42, func(f wire.Fields) {
 		f.Bool(&a.AgentGrants)
 		wire.Int(f, &a.AgentIdleSeconds)
 		wire.Int(f, &a.AgentLifetimeSeconds)

@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -17,7 +18,7 @@ func Connection(f wire.Fields, c *directory.Connection) {
 	wire.Int(f, &c.Created)
 	wire.Int(f, &c.Modified)
 	wire.Uint(f, &c.Version)
-	f.Later(wire.Level2, func(f wire.Fields) {
+	f.Later(levels.V0_2, func(f wire.Fields) {
 		ConnectionSettings(f, &c.ConnectionSettings)
 		wire.Int(f, &c.SecretExpires)
 		wire.Blob(f, &c.PreviousSecret)
@@ -38,7 +39,7 @@ func Connection(f wire.Fields, c *directory.Connection) {
 						groupHistory(f, &c.GroupHistory)
 						f.Later(wire.Level19, func(f wire.Fields) {
 							Legacy(f, &c.Legacy)
-							f.Later(wire.Level25, func(f wire.Fields) {
+							f.Later(levels.V0_42, func(f wire.Fields) {
 								wire.TextList(f, &c.SAML.KeptCertificates)
 								f.Bool(&c.HasSwitched)
 								wire.Int(f, &c.Tested)
@@ -132,7 +133,7 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 							wire.TextList(f, &cr.Sets)
 							f.Bool(&cr.Outdated)
 							f.Bool(&cr.KeepsDisabled)
-							f.Later(wire.Level25, func(f wire.Fields) {
+							f.Later(levels.V0_42, func(f wire.Fields) {
 								wire.TextList(f, &cr.SAML.KeptCertificates)
 								wire.Text(f, &cr.AssertionIssuer)
 							})

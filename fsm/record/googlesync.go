@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -19,7 +20,7 @@ func GoogleSync(f wire.Fields, s *directory.GoogleSync) {
 	wire.Uint(f, &s.Notified)
 	wire.Int(f, &s.Created)
 	wire.Uint(f, &s.Version)
-	f.Later(wire.Level25, func(f wire.Fields) {
+	f.Later(levels.V0_42, func(f wire.Fields) {
 		wire.List(f, &s.Removals, func(f wire.Fields, r *directory.GoogleRemoval) {
 			wire.Int(f, &r.At)
 			wire.Uint(f, &r.User)
@@ -33,7 +34,7 @@ func GoogleConsent(f wire.Fields, c *directory.GoogleConsent) {
 		wire.Text(f, &c.ClientID)
 		wire.Text(f, &c.Customer)
 		wire.Blob(f, &c.Token)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.Text(f, &c.Administrator)
 			wire.Int(f, &c.Expires)
 		})
@@ -44,7 +45,7 @@ func GoogleSelection(f wire.Fields, s *directory.GoogleSelection) {
 	f.Nested(func(f wire.Fields) {
 		f.Bool(&s.Everybody)
 		wire.TextList(f, &s.Groups)
-		f.Later(wire.Level25, func(f wire.Fields) { wire.TextList(f, &s.Patterns) })
+		f.Later(levels.V0_42, func(f wire.Fields) { wire.TextList(f, &s.Patterns) })
 	})
 }
 
@@ -65,7 +66,7 @@ func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 			}
 		})
 		wire.TextList(f, &r.Rejected)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			googleFindings(f, &r.Findings[directory.FoundMatched])
 			for kind := range directory.FoundMatched + 1 {
 				wire.List(f, &r.Findings[kind].Subjects, func(f wire.Fields, s *directory.GoogleSubject) {

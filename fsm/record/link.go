@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -16,7 +17,7 @@ func Link(f wire.Fields, l *directory.Link) {
 		f.Later(wire.Level15, func(f wire.Fields) {
 			wire.Uint(f, &l.Evidence)
 			Account(f, &l.Account)
-			f.Later(wire.Level25, func(f wire.Fields) { wire.Text(f, &l.Confirmed) })
+			f.Later(levels.V0_42, func(f wire.Fields) { wire.Text(f, &l.Confirmed) })
 		})
 	})
 }

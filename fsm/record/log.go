@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -33,7 +34,7 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.Text(f, &row.Document)
 	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.TextList(f, &row.Ignored)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			syncMembers(f, &row.Added)
 			syncMembers(f, &row.Removed)
 		})
@@ -64,7 +65,7 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 		wire.Text(f, &row.Measures)
 		f.Later(wire.Level15, func(f wire.Fields) {
 			wire.Uint(f, &row.Evidence)
-			f.Later(wire.Level25, func(f wire.Fields) {
+			f.Later(levels.V0_42, func(f wire.Fields) {
 				wire.Uint(f, &row.Rule)
 				SignInDetails(f, &row.Details)
 			})
@@ -113,7 +114,7 @@ func EventRow(f wire.Fields, row *directory.EventRow) {
 	wire.Text(f, &row.Organization)
 	f.Bool(&row.Suspended)
 	wire.Optional(f, &row.Phone, func(p *directory.Phone, f wire.Fields) { Phone(f, p) })
-	f.Later(wire.Level8, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Text(f, &row.Reference)
 		if row.User != nil {
 			laterUser(f, row.User)

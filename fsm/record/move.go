@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -27,7 +28,7 @@ func Move(f wire.Fields, m *directory.Move) {
 	wire.Text(f, &m.NewSlug)
 	wire.TextList(f, &m.Domains)
 	wire.TextList(f, &m.Connections)
-	f.Later(wire.Level8, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
+	f.Later(levels.V0_11, func(f wire.Fields) { wire.Text(f, &m.ReferenceID) })
 }
 
 func ArchivePart(f wire.Fields, p *directory.ArchivePart) {
@@ -61,7 +62,7 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 		f.Bool(&t.SingleToken)
 		wire.TextList(f, &t.Withheld)
 		f.Bool(&t.Original)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.List(f, &t.Blocks, Block)
 			wire.TextList(f, &t.RefusedAccounts)
 			wire.Int(f, &t.AgentIdle)

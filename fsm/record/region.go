@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -19,7 +20,7 @@ func Settings(f wire.Fields, s *directory.Settings) {
 	wire.Uint(f, &s.Version)
 	f.Later(wire.Level3, func(f wire.Fields) {
 		wire.UintList(f, &s.ProviderPorts)
-		f.Later(wire.Level5, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.Uint(f, &s.EventDays)
 			wire.Uint(f, &s.EventMegabytes)
 			f.Later(wire.Level11, func(f wire.Fields) {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -14,7 +15,7 @@ func Session(f wire.Fields, s *directory.Session) {
 	wire.Text(f, &s.Connection)
 	wire.Int(f, &s.Created)
 	wire.Int(f, &s.Expires)
-	f.Later(wire.Level2, func(f wire.Fields) {
+	f.Later(levels.V0_2, func(f wire.Fields) {
 		wire.Uint(f, &s.Kind)
 		wire.Text(f, &s.Email)
 		wire.Int(f, &s.Idle)
@@ -28,13 +29,13 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Text(f, &s.Address)
 		wire.TextList(f, &s.Applications)
 		wire.Uint(f, &s.Seq)
-		f.Later(wire.Level8, func(f wire.Fields) {
+		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.List(f, &s.Chains, refreshChain)
 			f.Later(wire.Level11, func(f wire.Fields) {
 				wire.List(f, &s.Cutoffs, tokenCutoff)
 				wire.Text(f, &s.Lineage)
 				f.Bool(&s.Replaced)
-				f.Later(wire.Level25, func(f wire.Fields) {
+				f.Later(levels.V0_42, func(f wire.Fields) {
 					wire.Optional(f, &s.Grant, func(g *directory.AgentGrant, f wire.Fields) { AgentGrant(f, g, s.Applications) })
 				})
 			})

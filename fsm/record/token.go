@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -17,7 +18,7 @@ func Token(f wire.Fields, t *directory.Token) {
 	wire.Text(f, &t.Client)
 	wire.Int(f, &t.LastUsed)
 	wire.Text(f, &t.LastIP)
-	f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &t.Days) })
+	f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &t.Days) })
 }
 
 func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
@@ -32,7 +33,7 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 		wire.Int(f, &scimclient.SecretExpires)
 		wire.Int(f, &scimclient.Reminded)
 		SCIMSecret(f, &scimclient.Previous)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.Int(f, &scimclient.LastUsed)
 			wire.Uint(f, &scimclient.Days)
 		})
@@ -66,7 +67,7 @@ func KeyFields(f wire.Fields, k *directory.KeyFields) {
 		wire.TextList(f, &k.Organizations)
 		wire.Text(f, &k.ReturnURL)
 		wire.Int(f, &k.Expires)
-		f.Later(wire.Level8, func(f wire.Fields) {
+		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.TextList(f, &k.Attributes)
 			f.Later(wire.Level10, func(f wire.Fields) {
 				wire.TextList(f, &k.Creators)
@@ -86,7 +87,7 @@ func RetiredCredential(f wire.Fields, c *directory.RetiredCredential) {
 	wire.Uint(f, &c.End)
 	wire.Int(f, &c.Retired)
 	wire.Int(f, &c.LastRejected)
-	f.Later(wire.Level25, func(f wire.Fields) {
+	f.Later(levels.V0_42, func(f wire.Fields) {
 		wire.Int(f, &c.Created)
 		wire.Int(f, &c.LastUsed)
 		wire.Text(f, &c.Client)
@@ -101,5 +102,5 @@ func SyncContact(f wire.Fields, c *directory.SyncContact) {
 	wire.Int(f, &c.LastRejected)
 	wire.Int(f, &c.AwaitedSince)
 	wire.Uint(f, &c.RejectedRequests)
-	f.Later(wire.Level25, func(f wire.Fields) { wire.Int(f, &c.NewestFirstUse) })
+	f.Later(levels.V0_42, func(f wire.Fields) { wire.Int(f, &c.NewestFirstUse) })
 }

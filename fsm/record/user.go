@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -20,7 +21,7 @@ func User(f wire.Fields, u *directory.User) {
 func laterUser(f wire.Fields, u *directory.User) {
 	f.Later(wire.Level10, func(f wire.Fields) {
 		f.Bool(&u.EmailUnverified)
-		f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &u.Restrictions) })
+		f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &u.Restrictions) })
 	})
 }
 

@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -22,7 +23,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 	f.Later(wire.Level6, func(f wire.Fields) {
 		wire.Int(f, &w.Gone)
 		wire.Int(f, &w.Resume)
-		f.Later(wire.Level25, func(f wire.Fields) {
+		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.Blob(f, &w.HeaderValue)
 			wire.Uint(f, &w.Pruned.Count)
 			wire.Uint(f, &w.Pruned.Reported)
@@ -39,9 +40,9 @@ func WebhookFields(f wire.Fields, w *directory.WebhookFields) {
 		wire.Text(f, &w.URL)
 		wire.TextList(f, &w.Types)
 		f.Bool(&w.Paused)
-		f.Later(wire.Level8, func(f wire.Fields) {
+		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.TextList(f, &w.Attributes)
-			f.Later(wire.Level25, func(f wire.Fields) {
+			f.Later(levels.V0_42, func(f wire.Fields) {
 				wire.Text(f, &w.Format)
 				wire.Text(f, &w.HeaderName)
 			})
@@ -56,5 +57,5 @@ func Delivery(f wire.Fields, d *directory.Delivery) {
 	wire.Uint(f, &d.Status)
 	wire.Uint(f, &d.DurationMillis)
 	wire.Text(f, &d.Problem)
-	f.Later(wire.Level25, func(f wire.Fields) { wire.Uint(f, &d.Entries) })
+	f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &d.Entries) })
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 // Changes records the previous state of everything that a command modifies in an organization. Feed events are computed
@@ -327,7 +327,7 @@ func (o *Organization) recordErasureForFeed(user *directory.User) {
 // changesOf returns the Changes value for an organization, creating it if necessary. It returns nil below level 5,
 // because the feed was introduced at that level.
 func (s *State) changesOf(id directory.OrganizationID) *Changes {
-	if s.level < wire.Level5 {
+	if s.level < levels.V0_5 {
 		return nil
 	}
 	if s.pendingChanges == nil {

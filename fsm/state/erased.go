@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
@@ -176,7 +177,7 @@ func (t *tables) IsNameErasedSince(o *Organization, name string, since directory
 // was erased or their invitation ended since then. Such rows come from backups, and from nodes that log failures in batches.
 func (t *tables) ShouldRedactName(o *Organization, name string, at directory.Time) bool {
 	wasErased := func(kind string) bool { return t.isErasedSince(o.record.ID, kind, name, at) }
-	isErased := wasErased(erasedName) || wasErased(erasedExternal) || (t.level >= wire.Level14 && wasErased(erasedInvitee))
+	isErased := wasErased(erasedName) || wasErased(erasedExternal) || (t.level >= levels.V0_19 && wasErased(erasedInvitee))
 	return isErased && o.earliestEmailUseTime(name) == notShared
 }
 

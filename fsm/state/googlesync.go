@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -152,7 +153,7 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	}
 	if names[0] != "" {
 		s.ReleaseGoogleAddress(o, user)
-		if s.level >= wire.Level24 { // A managed externalId can be another person's.
+		if s.level >= levels.V0_41 { // A managed externalId can be another person's.
 			names = slices.Concat(names, o.linkedGoogleIDsOf(user), o.retiredGoogleIDsOf(user))
 		}
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
@@ -160,7 +161,7 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 	}
 	isAnothers := func(name string) bool {
 		bound := o.GoogleUserOf(name)
-		return s.level >= wire.Level25 && bound != nil && bound.ID != user.ID
+		return s.level >= levels.V0_42 && bound != nil && bound.ID != user.ID
 	}
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" || isAnothers(name) }) {
 		account := o.GoogleAccount(name)

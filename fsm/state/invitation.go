@@ -4,8 +4,8 @@ import (
 	"iter"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
-	"domicile/fsm/wire"
 )
 
 // Invitations holds the pending invitations, by user ID.
@@ -55,7 +55,7 @@ func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.Us
 	s.DeleteUser(o, user)
 	s.DeleteStaleCredentials(o, user.UserNameKey)
 	e := s.newErasure(o, user, successor)
-	if s.level >= wire.Level14 {
+	if s.level >= levels.V0_19 {
 		e.recordNames(erasedInvitee)
 	}
 	e.run()

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/wire"
 )
@@ -79,7 +80,7 @@ func (o *Organization) accountOf(row *signInRow) (signInAccount, bool) {
 // recordLastSignIn stores the time of a sign-in that was just added to the log.
 func (s *State) recordLastSignIn(o *Organization, row *signInRow) {
 	account, exists := o.accountOf(row)
-	if !exists || row.IsRefusal() || s.level < wire.Level25 {
+	if !exists || row.IsRefusal() || s.level < levels.V0_42 {
 		return
 	}
 	if account.address != "" {
@@ -104,7 +105,7 @@ func dropFormerBreakGlass(t *table[*lastSignIn], o *Organization) {
 
 // CoverAllSignIns records that a new organization has had no sign-ins. It does nothing below level 25.
 func (s *State) CoverAllSignIns(o *Organization) {
-	if s.level >= wire.Level25 {
+	if s.level >= levels.V0_42 {
 		signInCoverage.Put(o, new(directory.Time))
 	}
 }
@@ -112,7 +113,7 @@ func (s *State) CoverAllSignIns(o *Organization) {
 // QueueSignInBacklog lets the following entries fill an organization's last sign-ins from its log, unless that was done before. It
 // does nothing below level 25, and does not write to o.
 func (s *State) QueueSignInBacklog(o *Organization) {
-	if s.level >= wire.Level25 && signInCoverage.Count(o) == 0 {
+	if s.level >= levels.V0_42 && signInCoverage.Count(o) == 0 {
 		signInBacklogs.Put(s, &signInBacklog{organization: o.record.ID})
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"iter"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 var (
@@ -80,7 +80,7 @@ func (s *State) AddMessage(message directory.Message) {
 // except for those that a second such suspension pushes to the middle.
 func (s *State) messageToDrop() *directory.Message {
 	position := 0
-	if s.level >= wire.Level14 {
+	if s.level >= levels.V0_19 {
 		position = directory.MaxMessages / 2
 	}
 	message, _ := messages.readOnlySet(s.ownRecordSets()).rows.GetAt(position)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -32,7 +33,7 @@ func organizationFields(f wire.Fields, d *Organization) {
 	wire.Text(f, &o.Plan)
 	wire.Uint(f, &d.schemasVersion)
 	record.SyncCounts(f, &d.sync.counts)
-	f.Later(wire.Level2, func(f wire.Fields) {
+	f.Later(levels.V0_2, func(f wire.Fields) {
 		wire.Int(f, &o.SignIn.SessionLifetime)
 		wire.Int(f, &o.SignIn.SessionIdle)
 		f.Bool(&o.SignIn.RequireSSO)
@@ -43,7 +44,7 @@ func organizationFields(f wire.Fields, d *Organization) {
 			wire.List(f, &o.RootMoves, record.RootEmailChange)
 			wire.Int(f, &o.SCIMSince)
 			wire.Text(f, &o.SCIMNote)
-			f.Later(wire.Level5, func(f wire.Fields) {
+			f.Later(levels.V0_5, func(f wire.Fields) {
 				f.Bool(&o.Suspended)
 				record.EventPosition(f, &d.feed.droppedUpTo)
 				f.Later(wire.Level6, func(f wire.Fields) {

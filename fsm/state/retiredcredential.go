@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
@@ -116,7 +117,7 @@ func (s *State) retireCredential(o *Organization, c directory.RetiredCredential)
 	if s.level < wire.Level18 {
 		return
 	}
-	if s.level < wire.Level25 {
+	if s.level < levels.V0_42 {
 		c.Created, c.LastUsed, c.Client = 0, 0, ""
 	}
 	o.ForgetRetiredCredential(c.Hash)

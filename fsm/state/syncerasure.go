@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/wire"
 )
@@ -82,7 +83,7 @@ func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
 		row.Anonymize()
 	case !e.refersToPerson(name, row.At, subject) && !(subject == "" && e.isUserNameOf(row)):
 		return false
-	case subject != "" && directory.SearchKey(row.Name) == key && e.state.level >= wire.Level25:
+	case subject != "" && directory.SearchKey(row.Name) == key && e.state.level >= levels.V0_42:
 		row.Anonymize() // Until a reused record is split, the next person's requests are logged under the former user.
 	case subject != "" || row.Resource == "Group":
 		row.RedactMention(key)
@@ -113,7 +114,7 @@ func (e *erasure) syncRowUserID(row *directory.SyncRow) directory.ResourceID {
 		return ""
 	}
 	id := row.ID
-	if id == e.user.ID && e.state.level >= wire.Level25 {
+	if id == e.user.ID && e.state.level >= levels.V0_42 {
 		return id // After the split of a reused record, this is also the SCIM ID of the next person's user.
 	}
 	if internalID, ok := e.organization.ResolveSCIMID(false, string(id)); ok {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -51,7 +52,7 @@ func (t *tables) DeletionsDelayedUntil(now directory.Time) directory.Time {
 
 // IsTimeJump reports whether an entry with the given timestamp would delay deletions.
 func (t *tables) IsTimeJump(at directory.Time) bool {
-	return t.level >= wire.Level25 && at-t.at > directory.MaxTimeJump
+	return t.level >= levels.V0_42 && at-t.at > directory.MaxTimeJump
 }
 
 // MayDeleteBackups reports whether a clock that shows the given time may decide which backups have expired.

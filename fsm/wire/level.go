@@ -4,19 +4,15 @@ package wire
 // supports the next level. The command kinds, fields and rules of the last release's level, and of all lower ones, must
 // not change. All unreleased work shares the next level. The RELEASES file names each release's level.
 const (
-	Level1 = 1 // a new ledger
-	Level2 = 2 // PutConnectionRequest and later command kinds, just-in-time users, the audit log
 	// ignored attributes in the sync log, authoritative connections, sign-in initiation URIs, diagnostics for
 	// refused sign-ins
 	Level3 = 3
 	Level4 = 4 // teams, roles and group mappings
-	Level5 = 5 // API keys and links, suspended organizations, backup records, the event feed, webhooks
 	// audit log values, the region's audit log, removed nodes, restored regions, causes of lost access, connection names
 	Level6 = 6
 
 	// erasure records, tombstones, organization archives and moves, resealing, audit chains, webhooks for all logs
 	Level7 = 7
-	Level8 = 8 // reference IDs, attributes, brands, imports, token settings of applications
 	Level9 = 9 // the creation time of a ledger, the running checksum and its markers
 	// protected owners, complete erasure, unverified email addresses, copies of deleted organizations, API key
 	// creators
@@ -29,7 +25,6 @@ const (
 	Level13 = 13 // SAML connections, groups from sign-ins
 	// connection requests that keep the current SAML certificates; a full outbox drops from its middle; hashes of the
 	// addresses of ended invitations
-	Level14 = 14
 	// retired links and the evidence of links; connection requests that are bound to a connection; successors of
 	// connections; more settings for SAML and for groups from sign-ins; absent group claims, and the overrides that they hold
 	Level15 = 15
@@ -54,12 +49,10 @@ const (
 	// an erasure keeps a hash of the ID of a linked Google account; the audit log counts a readmission as one account
 	Level22 = 22
 	Level23 = 23 // an erasure keeps a hash of each linked account
-	Level24 = 24 // a removal keeps every linked Google account out
 	// Sign-ins: holds, refused accounts and links by an owner; the rule and details of a sign-in; each account's last
 	// sign-in; kept SAML certificates. Users: blocks and absences; SCIM takes over just-in-time users. Directory sync: bindings of Google
 	// accounts, the removals that wait, and patterns for groups; the use of each SCIM credential, and the mark that it is retired;
 	// members in the sync log; the replacement of an identity provider. Logs: streams, and IP addresses in the audit log.
 	// Connections: their last test sign-in. Time: its repair, and the delay of deletions after a jump. Imports: groups from sign-ins.
 	// Agents: their grants, client metadata documents and identity assertions. Losses: the cause of a team whose record is deleted.
-	Level25 = 25
 )

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -210,7 +211,7 @@ func reencodeFields(plan []byte, r *wire.Reader) ([]string, *wire.Writer) {
 func TestWriter_tracksRequiredLevel(t *testing.T) {
 	record := func(second, third uint64) func(wire.Fields) {
 		return func(f wire.Fields) {
-			f.Later(wire.Level2, func(f wire.Fields) {
+			f.Later(levels.V0_2, func(f wire.Fields) {
 				wire.Uint(f, &second)
 				f.Later(wire.Level3, func(f wire.Fields) { wire.Uint(f, &third) })
 			})

@@ -16,6 +16,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/oidc/apps"
@@ -50,7 +51,7 @@ type harness struct {
 
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
-func newHarness(t testing.TB) *harness { return newHarnessAtLevel(t, command.MaxLevel) }
+func newHarness(t testing.TB) *harness { return newHarnessAtLevel(t, levels.Max) }
 
 func newHarnessAtLevel(t testing.TB, level uint64) *harness {
 	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), level), ring: seal.GenerateKeyring()}

@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
@@ -46,7 +47,7 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	t.Helper()
-	h := &harness{T: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel), ring: seal.GenerateKeyring()}
+	h := &harness{T: t, Ledger: fsmtest.New(t, testIdentity(), levels.Max), ring: seal.GenerateKeyring()}
 	h.Stop(time.Now())
 	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: rootAddress,

@@ -7,12 +7,13 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 // newCrowdedView returns a view with n organizations. Organization i has invited the user guest-i@contractor.org.
 func newCrowdedView(tb testing.TB, n int) *state.View {
-	l := fsmtest.New(tb, testIdentity(), command.MaxLevel)
+	l := fsmtest.New(tb, testIdentity(), levels.Max)
 	for i := range n {
 		slug, email := fmt.Sprint("org-", i), fmt.Sprintf("guest-%d@contractor.org", i)
 		id := directory.OrganizationID(slug)

@@ -5,11 +5,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestDecide_findsAnImportedLinkByTheSecondID(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply(&command.RaiseLevel{Level: levels.Max})
 	l.addUser(directory.SourceJIT, "ann", "", true, "ann@acme.example")
 	l.mustApply(&command.PutLink{Connection: connection, Subject: "object", User: "ann"})
 	decide := func(oid, address string) Result {

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestDecide_appliesTheRulesInOrder(t *testing.T) {
@@ -28,7 +29,7 @@ func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 	l.addUser(scim, "shared-2", "", true, "shared@acme.example")
 	l.addUser(invited, "guest@acme.example", "", true, "guest@acme.example")
 	l.addUser(invited, "guest@elsewhere.example", "", true, "guest@elsewhere.example")
-	l.mustApply(&command.RaiseLevel{Level: command.Level2})
+	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
 	l.addUser(directory.SourceJIT, "newcomer", "", true, "newcomer@acme.example")
 	l.addUser(scim, "abroad", "", true, "abroad@elsewhere.example")
 	l.addUser(scim, "gone", "GONE", false, "gone@acme.example")
@@ -127,7 +128,7 @@ func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 // to another IdP.
 func TestDecide_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: command.Level2})
+	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
 	l.mustApply(&command.PutConnection{
 		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true,
 		Domains:            []string{"acme.test", "unproved.example"},

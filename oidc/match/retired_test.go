@@ -7,12 +7,13 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 func newCurrentLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: command.MaxLevel})
+	l.mustApply(&command.RaiseLevel{Level: levels.Max})
 	return l
 }
 
@@ -46,7 +47,7 @@ func TestRetiredLink_identifiesOnlyAtItsIssuer(t *testing.T) {
 	if err := l.FSM.View().WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), command.MaxLevel)
+	restored, err := state.Restore(&snapshot, l.FSM.View().Identity(), levels.Max)
 	if err != nil || identify(restored.Publish(), "7") != "ann" {
 		t.Errorf("after a snapshot, the subject does not identify ann: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -104,7 +105,7 @@ func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocum
 // needsWrite reports whether the ledger's copy of a document is out of date, and the document is small enough to replace it.
 func needsWrite(view *state.View, key documentKey, doc rawDocument) bool {
 	stored := findStoredDocument(view, key)
-	if view.Level() < command.Level2 || len(doc.text) > directory.MaxProviderDocument || doc.ledgerTime() <= stored.Fetched {
+	if view.Level() < levels.V0_2 || len(doc.text) > directory.MaxProviderDocument || doc.ledgerTime() <= stored.Fetched {
 		return false
 	}
 	return doc.text != stored.Text || key.document.ShouldUpdateFetchTime(&stored, doc.ledgerTime())

@@ -11,13 +11,14 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 func newLedger(t *testing.T) *fsmtest.Ledger {
 	t.Helper()
 	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, 1)
-	ledger.MustApply("", &command.RaiseLevel{Level: command.Level2})
+	ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_2})
 	return ledger
 }
 

@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"slices"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/google"
+	"domicile/service/ledger"
 )
 
 // Operations returns the API operations that the service implements.

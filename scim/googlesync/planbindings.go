@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/google"
 	"domicile/oidc/match"
 )
@@ -57,7 +58,7 @@ func (p *planner) isOwnerElsewhere(user *directory.User) bool {
 	return false
 }
 
-func (s snapshot) canStoreBindings() bool { return s.view.Level() >= command.Level25 }
+func (s snapshot) canStoreBindings() bool { return s.view.Level() >= levels.V0_42 }
 
 // planBindings stores the bindings that the ledger lacks.
 func (p *planner) planBindings() {

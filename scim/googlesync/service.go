@@ -6,15 +6,16 @@ import (
 	"net/http"
 	"time"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/google"
 	"domicile/internal/seal"
 	"domicile/oidc/match"
 	"domicile/scim"
+	"domicile/service/ledger"
 )
 
 // Deps holds the dependencies of a Service. All fields are required.
@@ -159,7 +160,7 @@ func (s *Service) Connect(ctx context.Context, call api.Call, consent Consent) e
 		return explainGoogleError(err)
 	}
 	stored := directory.GoogleConsent{Connection: c.ID, ClientID: c.ClientID, Customer: administrator.CustomerID}
-	if view.Level() >= command.Level25 {
+	if view.Level() >= levels.V0_42 {
 		stored.Administrator = directory.Fold(administrator.PrimaryEmail)
 		if consent.Lifetime > 0 {
 			stored.Expires = s.now() + directory.Time(consent.Lifetime.Microseconds())

@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/scim/oauth"
@@ -36,7 +37,7 @@ type harness struct {
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
 func newHarness(t testing.TB) *harness {
-	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), command.MaxLevel)}
+	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), levels.Max)}
 	h.Service = h.newNode(seal.GenerateKeyring())
 	for _, org := range []directory.OrganizationID{acme, globex} {
 		h.putOrganization(org, func(*command.OrganizationFields) {}, true)

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/fakeclock"
@@ -26,7 +27,7 @@ type spyLedger struct {
 }
 
 func newSpyLedger(t testing.TB, organizations ...directory.OrganizationID) *spyLedger {
-	s := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)}
+	s := &spyLedger{t: t, Ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, levels.Max)}
 	s.SetBeforeApplyHook(func(c command.Command) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 
 	"domicile/cluster/storage"
 	"domicile/fsm"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/region"
@@ -47,7 +47,7 @@ func startDiskImage(t *testing.T) []timeline {
 	r := startRegion(t, region.Options{Relays: true})
 	witness, rolledBack, behind := r.Nodes[0], r.Nodes[1], r.Nodes[2]
 	// The level cannot rise while a node is down, and a write that needs it would get 503 on every attempt.
-	r.scrapeWhen(func(scrape) error { return r.AwaitLevel(t.Context(), command.MaxLevel) })
+	r.scrapeWhen(func(scrape) error { return r.AwaitLevel(t.Context(), levels.Max) })
 	healthy, image := r.scrapeHealthy(), rolledBack.DataDir()+".image"
 	check(t, errors.Join(behind.Kill(), rolledBack.Kill(), os.CopyFS(image, os.DirFS(rolledBack.DataDir())), rolledBack.Start()))
 	r.scrapeWhen(isBetween(rolledBack, ready, 1, 1), isBetween(witness, ready, 1, 1))
@@ -119,7 +119,7 @@ func changeRecord(s *state.State, variant int) {
 func (r scrapedRegion) corruptLedgers(change func(s *state.State, variant int), nodes ...*region.Node) scrape {
 	r.t.Helper()
 	// AwaitLevel gives up if a node responds slowly, so retry it.
-	r.scrapeWhen(func(scrape) error { return r.AwaitLevel(r.t.Context(), command.MaxLevel) })
+	r.scrapeWhen(func(scrape) error { return r.AwaitLevel(r.t.Context(), levels.Max) })
 	healthy := r.scrapeHealthy()
 	check(r.t, r.Close())
 	for variant, node := range nodes {
@@ -160,7 +160,7 @@ func (r scrapedRegion) writeSnapshot(node *region.Node, index uint64, change fun
 	}
 	var original bytes.Buffer
 	check(t, ledger.View().WriteSnapshot(&original))
-	changed, err := state.Restore(&original, identity, command.MaxLevel)
+	changed, err := state.Restore(&original, identity, levels.Max)
 	check(t, err)
 	change(changed)
 	_, encoder := raft.NewInmemTransport("")

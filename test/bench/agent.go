@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"domicile/cmd/domicile/node/config"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/test/region"
 )
 
@@ -51,7 +51,7 @@ type publicClient struct {
 // measureAgents compares the agent of the first binary with the public application of each binary.
 func measureAgents(ctx context.Context, w io.Writer, s settings, dir string) error {
 	releases, err := findComparableReleases(ctx, w, s, dir)
-	if err != nil || releases[0].level < command.Level25 {
+	if err != nil || releases[0].level < levels.V0_42 {
 		return err
 	}
 	documents := httptest.NewServer(region.NewDocumentHandler(appCallback))

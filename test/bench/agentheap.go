@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/collections"
 	"domicile/internal/seal"
@@ -85,7 +85,7 @@ func reloadState(view *state.View) (*state.State, float64, error) {
 		return nil, 0, err
 	}
 	before := measureOwnHeap()
-	s, err := state.Restore(&snapshot, view.Identity(), command.MaxLevel)
+	s, err := state.Restore(&snapshot, view.Identity(), levels.Max)
 	after := measureOwnHeap()
 	runtime.KeepAlive(view)
 	runtime.KeepAlive(&snapshot)

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/pause"
 	"domicile/test/region"
 )
@@ -27,9 +27,9 @@ func findComparableReleases(ctx context.Context, w io.Writer, s settings, dir st
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("find the level of %s: %w", binary, err)
-		case level > command.MaxLevel:
+		case level > levels.Max:
 			return nil, fmt.Errorf("%s has level %d, which is newer than this benchmark", binary, level)
-		case level < command.Level14 && i > 0:
+		case level < levels.V0_19 && i > 0:
 			fmt.Fprintf(w, "\n%s is older than %s, so the next rows are not compared with it\n", binary, scaleBaseline)
 		default:
 			all = append(all, release{binary, binaryLabels[i], level})
@@ -52,7 +52,7 @@ func findLevel(ctx context.Context, binary, dir string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
-		if status, err := r.Nodes[0].FetchStatus(ctx); err == nil && status.Level > command.Level1 {
+		if status, err := r.Nodes[0].FetchStatus(ctx); err == nil && status.Level > levels.First {
 			return status.Level, nil
 		}
 		if err := pause.For(ctx, 10*pollInterval); err != nil {

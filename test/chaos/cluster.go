@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"domicile/cmd/domicile/node/config"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/egress/dnstest"
 	"domicile/test/region"
 )
@@ -73,7 +73,7 @@ func startCluster(ctx context.Context, n *network, s settings, id, name string) 
 	if err != nil {
 		return nil, err
 	}
-	err = r.AwaitLevel(ctx, command.MaxLevel) // the feed is unavailable until the ledger reaches the required level
+	err = r.AwaitLevel(ctx, levels.Max) // the feed is unavailable until the ledger reaches the required level
 	tc, clusterErr := newTestCluster(r, s.dir)
 	if err = errors.Join(err, clusterErr); err != nil {
 		return nil, errors.Join(err, r.Close())

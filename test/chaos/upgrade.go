@@ -15,6 +15,7 @@ import (
 
 	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	build "domicile/internal/release"
 	"domicile/test/region"
 )
@@ -117,9 +118,9 @@ const (
 func (c stepCondition) isMet(from release, level uint64) bool {
 	switch c {
 	case ifLowerLevel:
-		return level < command.MaxLevel
+		return level < levels.Max
 	case ifSameLevel:
-		return level == command.MaxLevel
+		return level == levels.Max
 	case ifFullLogs:
 		return from.hasFullLogs
 	case ifGoogleSync:
@@ -291,7 +292,7 @@ func upgradeSteps(
 		{"the leader is upgraded", restartWith(leader, current), always},
 		{
 			"the region reaches the current level",
-			func(ctx context.Context) error { return r.AwaitLevel(ctx, command.MaxLevel) }, always,
+			func(ctx context.Context) error { return r.AwaitLevel(ctx, levels.Max) }, always,
 		},
 		{"features of the current level work", func(ctx context.Context) error {
 			return endQuietMode(ctx, r, r.Nodes[0], http.StatusNoContent)

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 	"domicile/test/region"
 	"domicile/test/wait"
@@ -32,7 +32,7 @@ func startRegion(t *testing.T, change func(*region.Options)) *region.Region {
 		change(&o)
 	}
 	r := region.New(t, o)
-	wait.Until(t, "the ledger is at the current level", func() bool { return r.AwaitLevel(t.Context(), command.MaxLevel) == nil })
+	wait.Until(t, "the ledger is at the current level", func() bool { return r.AwaitLevel(t.Context(), levels.Max) == nil })
 	return r
 }
 

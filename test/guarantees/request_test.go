@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -240,7 +240,7 @@ func (w *world) replaceIDsWithNames(text string) string {
 }
 
 func (w *world) fail(guarantee, rule, format string, args ...any) {
-	if w.level < command.MaxLevel && guarantee != availability {
+	if w.level < levels.Max && guarantee != availability {
 		return
 	}
 	panic(&violation{guarantee, w.operation, rule, w.replaceIDsWithNames(fmt.Sprintf(format, args...))})

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"slices"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
 	testregion "domicile/test/region"
@@ -42,7 +42,7 @@ var agentSteps = []stepKind{
 
 // registerAgentApplication allows the same client IDs in each region.
 func (w *world) registerAgentApplication(r *region) {
-	if w.level < command.Level25 {
+	if w.level < levels.V0_42 {
 		return
 	}
 	r.agentApplication = w.runAsOperator(r, do.CreateApplication.Spec, object{

@@ -3,12 +3,12 @@ package guarantees
 import (
 	"cmp"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 // assertionSteps lists the steps that turn a connection's identity assertions on and off.
 var assertionSteps = []stepKind{{3, func(sc *stepContext) {
-	if sc.level < command.Level25 {
+	if sc.level < levels.V0_42 {
 		return
 	}
 	id := sc.pickConnection().id()

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -51,7 +52,7 @@ var credentialSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.createToken() }},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("token").id()
-		if sc.runOperation(do.RevokeScimToken.Spec, nil, id).isSuccess() && sc.level >= command.Level25 {
+		if sc.runOperation(do.RevokeScimToken.Spec, nil, id).isSuccess() && sc.level >= levels.V0_42 {
 			sc.runOperation(do.RetireScimCredential.Spec, nil, id)
 		}
 	}},

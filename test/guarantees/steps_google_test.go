@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/google/googletest"
 	"domicile/oidc/oidctest"
 )
@@ -82,7 +83,7 @@ func (sc *stepContext) startGoogleSync() {
 func (sc *stepContext) selectAtGoogle() {
 	groups := slices.DeleteFunc(slices.Sorted(maps.Keys(sc.workspace.truth.groups)), func(string) bool { return sc.randomBool(35) })
 	selection := object{"everybody": sc.randomBool(35), "groups": append([]string{}, groups...)}
-	if sc.level >= command.Level25 { // A new name can take a group into or out of the selection.
+	if sc.level >= levels.V0_42 { // A new name can take a group into or out of the selection.
 		selection["patterns"] = pick(sc, []string{}, []string{}, []string{"s*"}, []string{"*N*ING", "group-*-3"})
 	}
 	sc.runOperation(do.UpdateGoogleSync.Spec, selection)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
@@ -477,7 +477,7 @@ func (sc *stepContext) allowTakeover() {
 // fromLevel25 is like fromLevel13.
 func fromLevel25(run func(*stepContext)) func(*stepContext) {
 	return func(sc *stepContext) {
-		if sc.level >= command.Level25 {
+		if sc.level >= levels.V0_42 {
 			run(sc)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -23,7 +24,7 @@ func createOrganization(l *Ledger, id directory.OrganizationID, slug string) {
 }
 
 func TestLedger_appliesCommandsAtChosenTimes(t *testing.T) {
-	l := newTestLedger(command.MaxLevel)
+	l := newTestLedger(levels.Max)
 	createOrganization(l, "1", "first")
 	l.MoveClock(60 * second)
 	createOrganization(l, "2", "second")
@@ -36,7 +37,7 @@ func TestLedger_appliesCommandsAtChosenTimes(t *testing.T) {
 }
 
 func TestLedger_appliesNothingAfterRefusal(t *testing.T) {
-	l := newTestLedger(command.MaxLevel)
+	l := newTestLedger(levels.Max)
 	createOrganization(l, "1", "same")
 	createOrganization(l, "2", "same")
 	l.Flush()
@@ -47,7 +48,7 @@ func TestLedger_appliesNothingAfterRefusal(t *testing.T) {
 }
 
 func TestLedger_rejectsCommandAboveItsLevel(t *testing.T) {
-	l := newTestLedger(command.Level2)
+	l := newTestLedger(levels.V0_2)
 	l.AddAsOperator("", &command.DropProviders{})
 	if l.Flush(); l.Err() == nil || !strings.Contains(l.Err().Error(), "but the ledger has level 2") {
 		t.Errorf("the error is %v", l.Err())

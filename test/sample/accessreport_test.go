@@ -10,10 +10,10 @@ import (
 
 	"domicile/admin/access"
 	"domicile/admin/accessreport"
-	"domicile/admin/ledger"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 type fixedViewer struct{ view *state.View }

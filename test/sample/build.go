@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/offline"
@@ -72,7 +73,7 @@ type builder struct {
 // Build returns a new ledger at the highest level. The staff is the same each time, but IDs and secrets are not.
 func Build(o Options) (Data, error) {
 	b := &builder{
-		Options: o, ledger: offline.NewLedger(o.Identity, command.MaxLevel), random: rand.New(rand.NewPCG(1, 1)),
+		Options: o, ledger: offline.NewLedger(o.Identity, levels.Max), random: rand.New(rand.NewPCG(1, 1)),
 		Data:   Data{Organization: directory.OrganizationID(seal.NewID()), Connection: directory.ConnectionID(seal.NewID())},
 		groups: make(map[string]directory.ResourceID), tokenID: directory.TokenID(seal.NewID()),
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/oidc/match"
@@ -46,7 +46,7 @@ func TestBuild_tellsItsStoryAtAnyTimeOfTheWeek(t *testing.T) {
 			for _, company := range []*Company{SoftwareCompany, ResearchInstitute} {
 				data, o := build(t, company, now)
 				view := data.View
-				if err := view.Check(); err != nil || view.Level() != command.MaxLevel || !view.Timestamp().UTC().Equal(now) {
+				if err := view.Check(); err != nil || view.Level() != levels.Max || !view.Timestamp().UTC().Equal(now) {
 					t.Errorf("the ledger has level %d and time %s: %v", view.Level(), view.Timestamp().UTC(), err)
 				}
 				if counts := o.SyncCounts(); view.MessageCount() > 0 || counts.Failures == 0 || counts.Notified != counts.Failures {

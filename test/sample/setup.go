@@ -6,13 +6,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
 // setUp takes every step of the guided setup, and provisions everyone except those who are hired later.
 func (b *builder) setUp(hires []*employee) {
 	b.moveClock(b.workday(historyWorkdays+1, 9, 12))
-	b.ledger.AddAsOperator("", &command.RaiseLevel{Level: command.MaxLevel})
+	b.ledger.AddAsOperator("", &command.RaiseLevel{Level: levels.Max})
 	b.ledger.AddAsOperator(b.Organization, &command.CreateOrganization{OrganizationFields: b.organizationFields()})
 	b.wait(20 * time.Minute)
 	b.createConnection()

@@ -20,6 +20,7 @@ import (
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/port"
@@ -67,7 +68,7 @@ func (n *stoppedNode) path(name string) string { return filepath.Join(n.dir, nam
 
 // writeBackup creates a ledger at the level that v0.11 uses, applies the given number of changes, and writes a backup.
 func (n *stoppedNode) writeBackup(name string, changes int) {
-	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, command.Level8)
+	ledger := fsmtest.New(n.t, state.Identity{Region: "us", Cluster: n.identity.Cluster}, levels.V0_11)
 	for i := range changes {
 		ledger.MustApply("", &command.NoteNodes{Names: []string{fmt.Sprint("us-", i)}})
 	}

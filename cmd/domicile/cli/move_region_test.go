@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"domicile/cmd/domicile/node/services"
-	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -17,7 +17,7 @@ func TestMoveStatus_reportsMoveWithinRegion(t *testing.T) {
 	two := newShell(t, func(p *services.Parts) {
 		p.Region.URL = "https://us2.example.com"
 		p.Identity.Cluster = "cluster-2"
-		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+		p.Ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, levels.Max)
 	})
 	two.run("role", "create", "--id", "billing", "--name", "Billing")
 	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}

@@ -16,6 +16,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/seal"
@@ -28,7 +29,7 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	s := newShell(t, func(p *services.Parts) {
 		p.Region = p.Regions[region]
 		p.Identity.Region, p.Identity.Cluster = p.Region.ID, "cluster-2"
-		ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, command.MaxLevel)
+		ledger = fsmtest.New(t, state.Identity{Region: p.Region.ID, Cluster: p.Identity.Cluster}, levels.Max)
 		p.Ledger = ledger
 		for _, change := range changes {
 			change(p)

@@ -12,7 +12,7 @@ import (
 
 	"domicile/admin"
 	"domicile/cluster/backup"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -47,7 +47,7 @@ func (n *node) diagnose(uptime time.Duration, mail *mailProbeCache) api.NodeDiag
 		UncleanExits:             n.cluster.UncleanExits(),
 		NotReady:                 status.Ready,
 		Level:                    status.Level,
-		MaxLevel:                 command.MaxLevel,
+		MaxLevel:                 levels.Max,
 		URL:                      region.URL,
 		LoginURL:                 region.LoginURL,
 		BootstrapExpect:          n.cfg.Peer.BootstrapExpect,

@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/egress"
 )
@@ -32,7 +33,7 @@ func TestAttack85_documentsComeOnlyFromPublicAddresses(t *testing.T) {
 }
 
 func TestResidency_listsEachDocumentHostOnce(t *testing.T) {
-	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster"}, command.MaxLevel)
+	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster"}, levels.Max)
 	ledger.MustApply("", &command.PutApplication{ID: "agents", ApplicationFields: directory.ApplicationFields{
 		Name: "Agents", AgentGrants: true, ClientDocuments: []string{"https://b.example/a", "https://a.example/*", "https://b.example/b"},
 	}})

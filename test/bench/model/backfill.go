@@ -6,8 +6,8 @@ import (
 	"io"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -15,7 +15,7 @@ import (
 func (b *Builder) backfillSignIns(ctx context.Context, from directory.Time) error {
 	var s *state.State
 	err := pipeSnapshot(b.Flush(), func(r io.Reader) (err error) {
-		s, err = state.Restore(r, b.Identity, command.MaxLevel)
+		s, err = state.Restore(r, b.Identity, levels.Max)
 		return err
 	})
 	if err != nil {

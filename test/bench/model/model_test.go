@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"domicile/cluster/storage"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -64,7 +64,7 @@ func TestSizes_areSkewed(t *testing.T) {
 }
 
 func TestAdvance_buildsAYearOfHistory(t *testing.T) {
-	for _, level := range []uint64{command.Level14, command.MaxLevel} {
+	for _, level := range []uint64{levels.V0_19, levels.Max} {
 		view := build(t, smallShape(), level)
 		if err := view.Check(); err != nil || view.Level() != level || !view.Timestamp().UTC().Equal(testStart) {
 			t.Fatalf("level %d: the ledger has level %d and time %s: %v", level, view.Level(), view.Timestamp().UTC(), err)
@@ -100,9 +100,9 @@ func TestBackfill_leavesTheLogsThatCommandsLeave(t *testing.T) {
 		}
 		return rows, size
 	}
-	want := build(t, shape, command.MaxLevel)
+	want := build(t, shape, levels.Max)
 	shape.BackfillAge = SaaS(1).BackfillAge
-	got := build(t, shape, command.MaxLevel)
+	got := build(t, shape, levels.Max)
 	gotRows, gotSize := read(got)
 	wantRows, wantSize := read(want)
 	if err := got.Check(); err != nil || Count(got) != Count(want) || !slices.Equal(gotRows, wantRows) {
@@ -116,7 +116,7 @@ func TestBackfill_leavesTheLogsThatCommandsLeave(t *testing.T) {
 func TestLogsOnly_leavesNoSessionsOrDocuments(t *testing.T) {
 	shape := smallShape()
 	shape.LogsOnly, shape.Disconnected = true, true
-	for _, level := range []uint64{command.Level14, command.MaxLevel} {
+	for _, level := range []uint64{levels.V0_19, levels.Max} {
 		view := build(t, shape, level)
 		if got := Count(view); got.Sessions != 0 || got.SignIns < 2500 || got.SyncEntries == 0 {
 			t.Errorf("level %d: the ledger has %+v", level, got)
@@ -140,7 +140,7 @@ func TestCache_continuesUpToThePresent(t *testing.T) {
 	m := newTestModel(t, smallShape())
 	backUp := func() (string, storage.BackupSummary) {
 		t.Helper()
-		path, _, err := cache.Backup(t.Context(), m, command.MaxLevel)
+		path, _, err := cache.Backup(t.Context(), m, levels.Max)
 		if err != nil {
 			t.Fatal(err)
 		}

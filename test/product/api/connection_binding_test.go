@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -19,7 +20,7 @@ func TestConnectionRequest_enablingNeverGivesSuccessorTheSettingsOfItsPredecesso
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newLifecycleOrg(t, command.MaxLevel)
+			o := newLifecycleOrg(t, levels.Max)
 			o.Connect("")
 			id := o.Connection.ID
 			earlier := o.request(id, `"saml":{`+settings+`}`, "submit", "approve", "activate")
@@ -36,7 +37,7 @@ func TestConnectionRequest_enablingNeverGivesSuccessorTheSettingsOfItsPredecesso
 // The error for an outdated request advises an edit, which starts from the settings that the request shows.
 func TestConnectionRequest_fromBeforeUpgradeForgetsRetiredClient(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.Level14)
+	o := newLifecycleOrg(t, levels.V0_19)
 	requests := map[string]api.ConnectionRequest{}
 	for name, settings := range map[string]string{
 		"replaced": `"client_secret":"newer"`, "deleted": `"client_secret":"newer"`, "switch": o.oidcClient("wanted"),

@@ -15,6 +15,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -175,7 +176,7 @@ const acmeDomain = `"domains":["acme.example"]`
 
 func TestConnectionRequest_cannotBringBackReplacedProvider(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	o.Connect("")
 	id := o.Connection.ID
 	r := o.request(id, `"saml":{"attributes":{"name":"cn"}}`, "submit", "approve")
@@ -198,7 +199,7 @@ func TestConnectionRequest_cannotBringBackReplacedProvider(t *testing.T) {
 
 func TestConnectionRequest_staysOutdatedIfProviderReturns(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	id := o.add(o.oidcClient("first"))
 	r := o.request(id, `"client_secret":"newer"`, "submit", "approve")
 	o.set(id, o.oidcClient("second"))
@@ -212,7 +213,7 @@ func TestConnectionRequest_staysOutdatedIfProviderReturns(t *testing.T) {
 func TestConnectionRequest_cannotBringBackDeletedConnection(t *testing.T) {
 	t.Parallel()
 	for next, steps := range map[string][]string{"activate": {"submit", "approve"}, "submit": nil} {
-		o := newLifecycleOrg(t, command.MaxLevel)
+		o := newLifecycleOrg(t, levels.Max)
 		id := o.add(o.oidcClient("first"), acmeDomain, `"acr_values":["phr"]`)
 		backup := o.backUp()
 		r := o.request(id, `"client_secret":"newer"`, steps...)
@@ -228,7 +229,7 @@ func TestConnectionRequest_cannotBringBackDeletedConnection(t *testing.T) {
 
 func TestConnectionRequest_isRejectedIfProviderChangesWhileItIsSaved(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	id := o.add(o.oidcClient("first"))
 	replacement := command.NewPutConnection(o.stored(id))
 	replacement.ClientID = "second"
@@ -245,7 +246,7 @@ func TestConnectionRequest_isRejectedIfProviderChangesWhileItIsSaved(t *testing.
 
 func TestConnectionRequest_leavesConnectionDisabledSinceItWasSaved(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	id := o.request("", o.oidcClient("first"), "submit", "approve", "activate").Connection
 	r := o.request(id, `"name":"Okta"`, "submit", "approve")
 	o.Call("POST", "/connections/"+id+"/disable", "", nil)
@@ -267,7 +268,7 @@ func TestConnectionRequest_leavesConnectionDisabledSinceItWasSaved(t *testing.T)
 
 func TestConnectionRequest_survivesFirstSignInAndNewCertificate(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	o.Connect("")
 	id := o.Connection.ID
 	r := o.request(id, `"saml":{"attributes":{"name":"cn"}},"groups":{"claim":"groups"}`, "submit", "approve")
@@ -286,7 +287,7 @@ func TestConnectionRequest_survivesFirstSignInAndNewCertificate(t *testing.T) {
 
 func TestConnectionRequest_forSecretKeepsAuthenticationMethod(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	id := o.add(o.oidcClient("first"))
 	r := o.request(id, `"client_secret":"newer"`, "submit", "approve")
 	o.set(id, o.oidcClient("first"), `"auth_method":"client_secret_post"`)
@@ -299,7 +300,7 @@ func TestConnectionRequest_forSecretKeepsAuthenticationMethod(t *testing.T) {
 
 func TestConnectionRequest_losesItsTestOnlyIfInheritedSignInSettingChanges(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	id := o.add(o.oidcClient("first"))
 	r := o.request(id, `"prompt":"login"`)
 	for _, c := range []struct {
@@ -320,7 +321,7 @@ func TestConnectionRequest_losesItsTestOnlyIfInheritedSignInSettingChanges(t *te
 
 func TestConnectionRequest_enablingNeverBringsBackProvider(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	first := o.request("", o.samlProvider("urn:first")+`,"name":"First"`, "submit", "approve", "activate")
 	id := first.Connection
 	o.request(id, `"name":"Second"`, "submit", "approve", "activate")
@@ -340,7 +341,7 @@ func TestConnectionRequest_enablingNeverBringsBackProvider(t *testing.T) {
 
 func TestConnectionRequest_isBoundAtUpgrade(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.Level14)
+	o := newLifecycleOrg(t, levels.V0_19)
 	ids, requests := map[string]string{}, map[string]api.ConnectionRequest{}
 	for _, name := range []string{"untouched", "replaced", "deleted", "disabled", "replaced later"} {
 		ids[name] = o.add(o.oidcClient("before " + name))
@@ -367,7 +368,7 @@ func TestConnectionRequest_isBoundAtUpgrade(t *testing.T) {
 // The organization arrives in an archive of level 14, as it does when it moves from a region that has not been upgraded.
 func TestConnectionRequest_isBoundOnArrival(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.Level14)
+	o := newLifecycleOrg(t, levels.V0_19)
 	id := o.add(o.oidcClient("first"))
 	r := o.request(id, `"client_secret":"newer"`, "submit", "approve")
 	o.set(id, o.oidcClient("second"))
@@ -383,10 +384,10 @@ func TestRestore_leavesSuccessorInUse(t *testing.T) {
 		level      uint64
 		old, newer string
 	}{
-		"without domains":             {command.MaxLevel, "", ""},
-		"the predecessor lists it":    {command.MaxLevel, acmeDomain, ""},
-		"the successor lists it":      {command.MaxLevel, "", acmeDomain},
-		"replaced before the upgrade": {command.Level14, "", ""},
+		"without domains":             {levels.Max, "", ""},
+		"the predecessor lists it":    {levels.Max, acmeDomain, ""},
+		"the successor lists it":      {levels.Max, "", acmeDomain},
+		"replaced before the upgrade": {levels.V0_19, "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := newLifecycleOrg(t, c.level)
@@ -394,7 +395,7 @@ func TestRestore_leavesSuccessorInUse(t *testing.T) {
 			backup := o.backUp()
 			b := o.add(o.oidcClient("b"), c.newer)
 			o.remove(a)
-			o.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+			o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 			for _, exactly := range []bool{false, true} {
 				done := o.restore(api.Recovery{Backup: backup, RemoveNewer: exactly})
 				o.wantHeldBack(done, a, "was replaced")
@@ -413,7 +414,7 @@ func TestRestore_leavesSuccessorInUse(t *testing.T) {
 
 func TestRestore_previewShowsThatSelectedPredecessorTakesOver(t *testing.T) {
 	t.Parallel()
-	o := newLifecycleOrg(t, command.MaxLevel)
+	o := newLifecycleOrg(t, levels.Max)
 	a := o.add(o.oidcClient("a"), `"name":"Okta","groups":{"claim":"groups"}`)
 	backup := o.backUp()
 	b := o.add(o.oidcClient("b"), `"name":"Entra"`)
@@ -427,7 +428,7 @@ func TestRestore_previewShowsThatSelectedPredecessorTakesOver(t *testing.T) {
 func TestRestore_neitherDisablesNorNarrowsSuccessor(t *testing.T) {
 	t.Parallel()
 	for step, prepared := range map[string]string{"": `"enabled":false`, ":domains": `"domains":["other.example"]`} {
-		o := newLifecycleOrg(t, command.MaxLevel)
+		o := newLifecycleOrg(t, levels.Max)
 		a, b := o.add(o.oidcClient("a"), acmeDomain), o.add(o.oidcClient("b"), prepared)
 		backup := o.backUp()
 		o.remove(a)
@@ -442,7 +443,7 @@ func TestRestore_neitherDisablesNorNarrowsSuccessor(t *testing.T) {
 
 func TestRestore_bringsBackConnectionWithoutSuccessor(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{command.Level14, command.MaxLevel} {
+	for _, level := range []uint64{levels.V0_19, levels.Max} {
 		o := newLifecycleOrg(t, level)
 		o.Connect(acmeDomain)
 		a, other := o.Connection.ID, o.add(o.oidcClient("other"), `"domains":["other.example"]`)
@@ -464,7 +465,7 @@ func TestRestore_bringsBackConnectionWithoutSuccessor(t *testing.T) {
 func TestRestore_ofDeletedOrganizationKeepsProviderRetired(t *testing.T) {
 	t.Parallel()
 	for _, hasCopy := range []bool{true, false} {
-		o := newLifecycleOrg(t, command.MaxLevel)
+		o := newLifecycleOrg(t, levels.Max)
 		a := o.add(o.oidcClient("a"))
 		r := o.request(a, `"name":"Okta"`, "submit", "approve")
 		backup := o.backUp()
@@ -515,7 +516,7 @@ func TestImport_doesNotBringBackReplacedConnection(t *testing.T) {
 			}
 		}, api.ImportRefused},
 	} {
-		o := newLifecycleOrg(t, command.MaxLevel)
+		o := newLifecycleOrg(t, levels.Max)
 		runImport := func() api.ImportOutcome {
 			got := o.Do(regiontest.AdminRequest{
 				Method: "POST", Path: "/api/v1/imports",

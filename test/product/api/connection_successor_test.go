@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -24,13 +25,13 @@ func TestRestore_remembersSuccessorThatWasDeleted(t *testing.T) {
 			o.remove(b)
 		},
 	} {
-		for level, reason := range map[uint64]string{command.MaxLevel: "was replaced", command.Level14: "may have been"} {
+		for level, reason := range map[uint64]string{levels.Max: "was replaced", levels.V0_19: "may have been"} {
 			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) {
 				o := newLifecycleOrg(t, level)
 				a := o.add(o.samlProvider("urn:a"))
 				backup := o.backUp()
 				replace(o, a)
-				o.Ledger.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+				o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 				done := o.restore(api.Recovery{Backup: backup})
 				o.wantHeldBack(done, a, reason)
 				o.wantRoute(done, "", "")

@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state/statetest"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
@@ -178,10 +179,10 @@ func TestStream_omitsUnverifiedDetailsOfRefusal(t *testing.T) {
 }
 
 func TestAudit_recordsNoAddressDuringUpgrade(t *testing.T) {
-	ledger := fsmtest.New(t, regiontest.Identity, command.Level24)
+	ledger := fsmtest.New(t, regiontest.Identity, levels.V0_41)
 	o := &streamedOrganization{OrgFixture: regiontest.NewAdminEnvWithLedger(t, ledger).NewOrgFixture("acme")}
 	ledger.SetBeforeApplyHook(func(c command.Command) error {
-		if _, level := c.EncodeWithLevel(); level > command.Level24 {
+		if _, level := c.EncodeWithLevel(); level > levels.V0_41 {
 			t.Errorf("%s waits for level %d", c.Payload.Kind(), level)
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/oidc"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
@@ -244,7 +245,7 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 
 // During an upgrade from v0.2, the application's request is stored in a cookie, because v0.2 nodes expect it there.
 func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
-	env := regiontest.NewAppEnvFrom(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level2), false))
+	env := regiontest.NewAppEnvFrom(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_2), false))
 	b := env.NewBrowser()
 	returnTo := env.StartPendingRequest(b, "prompt", "login")
 	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 ||

@@ -14,6 +14,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
@@ -116,7 +117,7 @@ func TestAccessReport_listsRootUserWhoNeverSignedIn(t *testing.T) {
 }
 
 func TestAccessReport_saysUnknownForUsersWhoAreOlderThanTheLog(t *testing.T) {
-	env := regiontest.NewAdminEnvWithLedger(t, fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, command.Level24))
+	env := regiontest.NewAdminEnvWithLedger(t, fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, levels.V0_41))
 	f := env.NewOrgFixture("acme")
 	older := f.ProvisionUser("older")
 	env.Ledger.Advance(2 * 366 * 24 * time.Hour)
@@ -125,7 +126,7 @@ func TestAccessReport_saysUnknownForUsersWhoAreOlderThanTheLog(t *testing.T) {
 	f.OpenLocalSession("root@acme.example", "")
 	advanceMinute(f)
 	newer := f.CreateResource("/users", `{"email":"newer@acme.example"}`)
-	for _, next := range []command.Payload{&command.RaiseLevel{Level: command.Level25}, &command.AckMessages{}, &command.AckMessages{}} {
+	for _, next := range []command.Payload{&command.RaiseLevel{Level: levels.V0_42}, &command.AckMessages{}, &command.AckMessages{}} {
 		for id, want := range map[string]string{older: "unknown", f.Params["user"]: "unknown", newer: "never", "root@acme.example": now} {
 			if row := findReportRow(f, id, "default"); row.LastSignIn != want {
 				t.Errorf("%s last signed in at %s, want %s", row.UserName, row.LastSignIn, want)

@@ -5,18 +5,19 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
 
 func newWorkspaceAtLevel24(t *testing.T, names ...string) *workspace {
 	t.Parallel()
-	w := &workspace{regiontest.NewGoogleEnvAtLevel(t, command.Level24), t}
+	w := &workspace{regiontest.NewGoogleEnvAtLevel(t, levels.V0_41), t}
 	w.hire(names...)
 	return w
 }
 
-func (w *workspace) raiseLevel() { w.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level25}) }
+func (w *workspace) raiseLevel() { w.Ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_42}) }
 
 // markAsOldRelease stores a record that runs of v0.41 wrote.
 func (w *workspace) markAsOldRelease(name string, excluded bool) {

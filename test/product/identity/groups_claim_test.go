@@ -16,6 +16,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
@@ -51,7 +52,7 @@ func forBothProtocols(t *testing.T, test func(*testing.T, *groupOrg)) {
 	for _, protocol := range []string{"saml", "oidc"} {
 		t.Run(protocol, func(t *testing.T) {
 			t.Parallel()
-			test(t, newGroupOrg(t, protocol, command.MaxLevel))
+			test(t, newGroupOrg(t, protocol, levels.Max))
 		})
 	}
 }
@@ -246,7 +247,7 @@ func TestSignInGroups_areKeptOnlyIfUnknown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "oidc", command.MaxLevel)
+			o := newGroupOrg(t, "oidc", levels.Max)
 			o.signIn("ann", "Admins")
 			if c.userinfoFails {
 				o.oidc.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
@@ -348,7 +349,7 @@ func TestSignInGroups_fromOneLoginAreTrimmed(t *testing.T) {
 
 func TestSignInGroups_followAPathUnlessAClaimHasThatName(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "oidc", command.MaxLevel)
+	o := newGroupOrg(t, "oidc", levels.Max)
 	for _, c := range []struct{ name, claims, want string }{
 		{"realm_access.roles", `{"realm_access":{"roles":["Admins"]}}`, "Admins"},
 		{"realm_access.roles", `{"realm_access":["IT"]}`, "Admins"}, // unreadable
@@ -396,7 +397,7 @@ func TestOverride_survivesChangesOfTheConnection(t *testing.T) {
 		for _, role := range []string{"member", "administrator"} {
 			t.Run(name+"/"+role, func(t *testing.T) {
 				t.Parallel()
-				o := newGroupOrg(t, "oidc", command.MaxLevel)
+				o := newGroupOrg(t, "oidc", levels.Max)
 				o.overrideAnn(role, "")
 				change(o)
 				o.reloadFromSnapshot()
@@ -423,7 +424,7 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", command.MaxLevel)
+			o := newGroupOrg(t, "saml", levels.Max)
 			o.overrideAnn("member", `,"expires_at":"`+o.Ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
 			o.claim = "memberOf"
 			o.configure(`"groups":{"claim":"memberOf"}`)
@@ -442,7 +443,7 @@ func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) 
 		for _, role := range []string{"member", "administrator"} {
 			t.Run(name+"/"+role, func(t *testing.T) {
 				t.Parallel()
-				o := newGroupOrg(t, "saml", command.MaxLevel)
+				o := newGroupOrg(t, "saml", levels.Max)
 				ann := o.overrideAnn(role, "")
 				end(o, ann)
 				wantTeams(o.SAMLOrg, ann)
@@ -454,7 +455,7 @@ func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) 
 
 func TestOverride_survivesAChangeWhileTheUserIsDeleted(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.MaxLevel)
+	o := newGroupOrg(t, "saml", levels.Max)
 	ann := o.overrideAnn("member", "")
 	o.Call("DELETE", "/users/"+ann, "", nil)
 	o.claim = "memberOf"
@@ -473,7 +474,7 @@ func TestOverride_isNotHeldIfNoSignInCanEndIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", command.MaxLevel)
+			o := newGroupOrg(t, "saml", levels.Max)
 			ann := o.overrideAnn("member", "")
 			o.configure(`"groups":{"claim":"memberOf"}`)
 			held := o.State().HasOverrides()

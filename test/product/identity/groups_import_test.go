@@ -9,6 +9,7 @@ import (
 	"domicile/admin/importer/importfile"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
@@ -65,7 +66,7 @@ func TestImportedGroups_lastUntilTheFirstSignIn(t *testing.T) {
 
 func TestImportedGroups_expireAndProveNothingAboutTheClaim(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.MaxLevel)
+	o := newGroupOrg(t, "saml", levels.Max)
 	ann := o.importGroups("Sales")
 	o.signIn("bob")
 	o.wantProblem("missing never_sent", "never_sent")
@@ -77,13 +78,13 @@ func TestImportedGroups_expireAndProveNothingAboutTheClaim(t *testing.T) {
 
 func TestImportedGroups_waitForTheUpgrade(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.Level24)
+	o := newGroupOrg(t, "saml", levels.V0_41)
 	wantTeams(o.SAMLOrg, o.importGroups("Sales"))
 }
 
 func TestImportedGroups_neverApplyToAUserWhomSCIMManages(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.MaxLevel)
+	o := newGroupOrg(t, "saml", levels.Max)
 	o.Ledger.MustApply(o.ID, &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example", Emails: []string{"ann@acme.example"}, Attributes: "{}",
 	}})
@@ -97,7 +98,7 @@ func TestImportedGroups_neverApplyToAUserWhomSCIMManages(t *testing.T) {
 
 func TestImportedGroups_canComeWithTheirConnection(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "oidc", command.MaxLevel)
+	o := newGroupOrg(t, "oidc", levels.Max)
 	o.Call("DELETE", "/connections/"+o.Connection.ID, "", nil)
 	o.Ledger.Clock.Advance(time.Minute)
 	wantTeams(o.SAMLOrg, o.importGroups("Sales"), "Sales")
@@ -109,7 +110,7 @@ func TestImportedGroups_canComeWithTheirConnection(t *testing.T) {
 
 func TestImportedGroups_reportTheRolesThatTheyAreMappedTo(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.MaxLevel)
+	o := newGroupOrg(t, "saml", levels.Max)
 	o.signIn("bob", "Admins")
 	o.mapGroups(`"roles":[{"group":"Admins","role":"administrator"}]`)
 	out := importTable(o.AdminEnv, "idp_entity_id,connection_groups_attribute,email,teams\n"+

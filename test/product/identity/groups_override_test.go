@@ -3,7 +3,7 @@ package identity_test
 import (
 	"testing"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
@@ -13,7 +13,7 @@ func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
 	} {
 		t.Run(c.override+"/"+c.added, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", command.MaxLevel)
+			o := newGroupOrg(t, "saml", levels.Max)
 			ann := o.overrideAnn(c.override, "")
 			team := o.access(ann).Teams[0].ID
 			o.configure(`"groups":{"claim":""}`)

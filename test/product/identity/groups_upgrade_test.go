@@ -5,11 +5,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestSignInGroups_absentClaimMeansUnknownUntilTheUpgradeEnds(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.Level14)
+	o := newGroupOrg(t, "saml", levels.V0_19)
 	ann := o.overrideAnn("member", "")
 	o.signIn("ann")
 	wantTeams(o.SAMLOrg, ann, "Admins")

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
 func TestSignInGroups_joinedBeforeTheUpgradeAreReported(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", command.Level14)
+	o := newGroupOrg(t, "saml", levels.V0_19)
 	revokes := false
 	o.Ledger.SetBeforeApplyHook(func(c command.Command) error {
 		if c.Payload.Kind() == command.KindOpenSession {
@@ -38,7 +39,7 @@ func TestSignInGroups_joinedBeforeTheUpgradeAreReported(t *testing.T) {
 func TestSignInGroups_emptyListOrObjectMeansNoGroups(t *testing.T) {
 	t.Parallel()
 	type object = map[string]any
-	o := newGroupOrg(t, "oidc", command.MaxLevel)
+	o := newGroupOrg(t, "oidc", levels.Max)
 	o.configure(`"groups":{"claim":"realm_access.roles"}`)
 	for _, empty := range []any{[]any{}, object{}, object{"roles": object{}}} {
 		wantTeams(o.SAMLOrg, o.signInWithClaims("ann", object{"realm_access": object{"roles": "Admins"}}), "Admins")
@@ -49,7 +50,7 @@ func TestSignInGroups_emptyListOrObjectMeansNoGroups(t *testing.T) {
 
 func TestSignInGroups_emptyClaimNeedsNoValidUserinfo(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "oidc", command.MaxLevel)
+	o := newGroupOrg(t, "oidc", levels.Max)
 	o.signIn("ann", "Admins")
 	o.oidc.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoNoSub}})
 	wantTeams(o.SAMLOrg, o.signIn("ann", []string{}...))

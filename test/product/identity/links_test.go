@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 	"domicile/oidc"
@@ -121,7 +122,7 @@ func TestUnlink_repairsAUserWhoHasOnlyRetiredLinks(t *testing.T) {
 
 func TestUnlink_worksDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	o := (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level14),
+	o := (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_19),
 		false)}).AddSAMLOrg("acme")
 	o.SeedConnection()
 	o.Connect("")

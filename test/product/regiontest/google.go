@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/egress"
@@ -35,7 +36,7 @@ type GoogleEnv struct {
 // NewGoogleEnv returns a GoogleEnv that is not connected to Google's directory yet.
 func NewGoogleEnv(t testing.TB) *GoogleEnv {
 	t.Helper()
-	return NewGoogleEnvAtLevel(t, command.MaxLevel)
+	return NewGoogleEnvAtLevel(t, levels.Max)
 }
 
 // NewGoogleEnvAtLevel is like NewGoogleEnv, but its ledger has the given level.

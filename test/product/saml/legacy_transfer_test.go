@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
@@ -48,7 +49,7 @@ func wantOutcome(t testing.TB, done api.Recovered, id, outcome string) {
 
 // newCluster returns a second cluster, which belongs to the given region.
 func newCluster(t *testing.T, region string) *regiontest.AdminEnv {
-	ledger := fsmtest.New(t, state.Identity{Region: region, Cluster: "cluster-2"}, command.MaxLevel)
+	ledger := fsmtest.New(t, state.Identity{Region: region, Cluster: "cluster-2"}, levels.Max)
 	env := &regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, ledger, false)}
 	env.Parts.Region.ID, env.Parts.Identity.Region, env.Parts.Identity.Cluster = region, region, "cluster-2"
 	env.Parts.Regions = []directory.Region{env.Parts.Region}

@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -332,7 +333,7 @@ func TestRenewal_apiReplacesAndWarns(t *testing.T) {
 
 func TestRenewal_keepsTheCertificateDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	env := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level24), false)
+	env := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_41), false)
 	c := regiontest.OpenSAMLConsole((&regiontest.AdminEnv{Env: env}).AddSAMLOrg("acme"))
 	c.SeedConnection()
 	c.Connect(uploadedMetadata(c.SAMLOrg, ""))

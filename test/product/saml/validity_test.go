@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
 	"domicile/oidc"
@@ -30,7 +31,7 @@ func storedSAMLConnection(o *regiontest.SAMLOrg) *directory.Connection {
 }
 
 func newSAMLOrgAtLevel14(t *testing.T) *regiontest.SAMLOrg {
-	return (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level14),
+	return (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_19),
 		false)}).AddSAMLOrg("acme")
 }
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
@@ -32,7 +32,7 @@ func newestEntry(tn *regiontest.Tenant) api.SignInEntry {
 func TestProviderError_reachesOnlyTheEntry(t *testing.T) {
 	t.Parallel()
 	for fault, code := range map[oidctest.Fault]string{oidctest.ResponseError: "access_denied: <", oidctest.TokenError: "invalid_grant: <"} {
-		tn := newTenantAt(t, command.MaxLevel)
+		tn := newTenantAt(t, levels.Max)
 		tn.AddProvisionedUser("sub-ann", annsAddress)
 		tn.ConfigureIdP("", fault)
 		page := tn.Env.SignIn(tn.Env.NewBrowser(), annsAddress)
@@ -50,7 +50,7 @@ func TestProviderError_reachesOnlyTheEntry(t *testing.T) {
 
 func TestSignInEntry_hasReceivedValuesOnlyIfItLinkedOrWasRefused(t *testing.T) {
 	t.Parallel()
-	tn := newTenantAt(t, command.MaxLevel)
+	tn := newTenantAt(t, levels.Max)
 	ann := tn.AddProvisionedUser("sub-ann", annsAddress)
 	signInWithNewBrowser(tn, annsAddress)
 	if e := newestEntry(tn); !e.Linked || e.Account == nil || e.Account.Subject != "sub-ann" || e.Account.Name != "Name of sub-ann" ||
@@ -77,7 +77,7 @@ func TestSignInEntry_hasReceivedValuesOnlyIfItLinkedOrWasRefused(t *testing.T) {
 
 func TestSignInEntry_hasNoDetailsDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	tn := newTenantAt(t, command.Level24)
+	tn := newTenantAt(t, levels.V0_41)
 	tn.AddProvisionedUser("sub-ann", annsAddress)
 	signInWithNewBrowser(tn, annsAddress)
 	if e := newestEntry(tn); !e.Linked || e.Account != nil {
@@ -92,7 +92,7 @@ func TestSignInEntry_hasNoDetailsDuringAnUpgrade(t *testing.T) {
 
 func TestRefusals_withDifferentTypedAddressesAreMerged(t *testing.T) {
 	t.Parallel()
-	tn := newTenantAt(t, command.MaxLevel)
+	tn := newTenantAt(t, levels.Max)
 	tn.ConfigureIdP("", oidctest.ResponseError)
 	const attempts = 25
 	for i := range attempts {
@@ -127,12 +127,12 @@ func TestOrdinarySignIn_takesAtMostAFifthMoreThanAtLevel24(t *testing.T) {
 			tn.Env.Ledger.Advance(time.Minute)
 			signInWithNewBrowser(tn, annsAddress)
 		}
-		if e := newestEntry(tn); (e.Rule == directory.RuleKnownAccount.String()) != (level > command.Level24) {
+		if e := newestEntry(tn); (e.Rule == directory.RuleKnownAccount.String()) != (level > levels.V0_41) {
 			t.Fatalf("the entry at level %d is %+v", level, e)
 		}
 		return float64(logSize()-before) / signIns
 	}
-	before, now := measure(command.Level24), measure(command.MaxLevel)
+	before, now := measure(levels.V0_41), measure(levels.Max)
 	t.Logf("a sign-in takes %.1f bytes, and %.1f at level 24", now, before)
 	if before == 0 || now > 1.2*before {
 		t.Error("a sign-in has grown by more than a fifth")

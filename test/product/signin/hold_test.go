@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc"
@@ -91,7 +92,7 @@ func (env *holdEnv) wantLogged(reason, exact, rule string) api.SignInRow {
 
 func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.wantLogged("", "", "names")
 	page := env.wantRefusal(oidc.ReasonHeld)
 	reference := env.onlyHold().Reference
@@ -115,7 +116,7 @@ func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 
 func TestHeldSignIn_isWrittenAgainOnlyAfterAnHourOrAChange(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	attempt := func(wantWrites int64) api.Hold {
 		t.Helper()
 		if env.wantRefusal(oidc.ReasonHeld); env.writes.Load() != wantWrites {
@@ -138,7 +139,7 @@ func TestHeldSignIn_isWrittenAgainOnlyAfterAnHourOrAChange(t *testing.T) {
 
 func TestHeldSignIn_concurrentAttemptsAskOneQuestion(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	pages := make([]regiontest.Reply, 6)
 	var attempts []func()
 	for i := range pages {
@@ -169,7 +170,7 @@ func TestHeldSignIn_concurrentAttemptsAskOneQuestion(t *testing.T) {
 
 func TestHeldSignIn_isAPlainRefusalDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.Level24)
+	env := newHoldEnv(t, levels.V0_41)
 	env.wantLogged("", "", "")
 	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonLinkConflict).Body, "You don’t have access")
 	if env.wantLogged("link_conflict", "link_conflict", ""); env.writes.Load() != 0 {
@@ -179,7 +180,7 @@ func TestHeldSignIn_isAPlainRefusalDuringAnUpgrade(t *testing.T) {
 
 func TestHeldSignIn_isAPlainRefusalAtTheLimit(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.wantRefusal(oidc.ReasonHeld)
 	connection, _ := env.state().Connection(env.Connection)
 	env.Ledger.MustApplyMany(env.ID, directory.MaxHolds-1, func(i int) command.Payload {
@@ -198,7 +199,7 @@ func TestHeldSignIn_isAPlainRefusalAtTheLimit(t *testing.T) {
 
 func TestHeldSignIn_isAPlainRefusalIfAValueIsTooLongToStore(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.Provider.RemoveUser("sub-andre")
 	env.AddIdPUser("sub-andre", annsAddress, map[string]any{"preferred_username": strings.Repeat("a", directory.MaxHeldText+1)})
 	if env.wantRefusal(oidc.ReasonLinkConflict); env.writes.Load() != 0 {
@@ -208,14 +209,14 @@ func TestHeldSignIn_isAPlainRefusalIfAValueIsTooLongToStore(t *testing.T) {
 
 func TestHeldSignIn_promisesNoAnswerIfTheQuestionWasNotStored(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.Ledger.SetBeforeApplyHook(func(command.Command) error { return directory.Unavailable(time.Second, nil, "no leader") })
 	env.wantRefusal(oidc.ReasonUnavailable)
 }
 
 func TestHeldSignIn_staysAnsweredWhileTheAccountKeepsTrying(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.wantRefusal(oidc.ReasonHeld)
 	env.answer("different_person") // The connection creates no users.
 	for range 3 {
@@ -227,7 +228,7 @@ func TestHeldSignIn_staysAnsweredWhileTheAccountKeepsTrying(t *testing.T) {
 
 func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	env.wantRefusal(oidc.ReasonHeld)
 	env.answer("refuse")
 	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonAccountRefused).Body, "You don’t have access")
@@ -236,7 +237,7 @@ func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
 
 func TestUnconfirmedUser_isHeldWithTheUsersReference(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, command.MaxLevel)
+	env := newHoldEnv(t, levels.Max)
 	for i, externalID := range []string{"sub-ann", "sub-andre"} {
 		fields := regiontest.NewUserFields(annsAddress, i == 1, annsAddress)
 		fields.ExternalID = externalID

@@ -15,6 +15,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/ui"
 	"domicile/mail"
@@ -38,7 +39,7 @@ func newTestEnv(t *testing.T) *testEnv {
 	t.Helper()
 	env := &testEnv{T: t}
 	env.isLeader.Store(true)
-	env.resetLedger(command.MaxLevel)
+	env.resetLedger(levels.Max)
 	return env
 }
 

@@ -9,6 +9,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/ui"
 )
 
@@ -107,7 +108,7 @@ func TestHoldReminder_saysThatTheLimitIsReached(t *testing.T) {
 }
 
 func BenchmarkHoldReminder_withoutQuestions(b *testing.B) {
-	ledger := fsmtest.New(b, identity, command.MaxLevel)
+	ledger := fsmtest.New(b, identity, levels.Max)
 	for i := range 20_000 {
 		slug := fmt.Sprint("org-", i)
 		ledger.MustApply(directory.OrganizationID(slug), &command.CreateOrganization{

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 const fullDay = 24 * time.Hour
@@ -125,7 +126,7 @@ func TestReminders_announceTheRolloverOfADFS(t *testing.T) {
 		want   string // the days of the reminders; a star marks those that name the switch
 	}{
 		"AD FS":              {"https://sts.acme.example/ADFS/ls/", command.Level15, "30* 19* 14 7 1"},
-		"during the upgrade": {"https://sts.acme.example/adfs/ls/", command.Level14, "30* 14 7 1"},
+		"during the upgrade": {"https://sts.acme.example/adfs/ls/", levels.V0_19, "30* 14 7 1"},
 		"another provider":   {"https://idp.example/sso", command.Level15, "30 14 7 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

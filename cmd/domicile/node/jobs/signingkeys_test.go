@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/test/wait"
 )
@@ -124,7 +125,7 @@ func TestSigningKeys_areCreatedWhenLevelIncreases(t *testing.T) {
 	wait.Until(t, "the job has run", func() bool {
 		return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0
 	})
-	env.MustApply("", &command.RaiseLevel{Level: command.MaxLevel})
+	env.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	wait.Until(t, "the keys exist", func() bool { return env.keyCount(directory.KeyIDToken) == 1 })
 	stop()
 	<-done

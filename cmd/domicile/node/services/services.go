@@ -14,7 +14,6 @@ import (
 
 	"domicile"
 	"domicile/admin"
-	"domicile/admin/ledger"
 	"domicile/admin/phone"
 	"domicile/cluster/backup"
 	"domicile/fsm"
@@ -37,6 +36,7 @@ import (
 	"domicile/scim/googlesync"
 	"domicile/scim/oauth"
 	"domicile/scim/synclog"
+	"domicile/service/ledger"
 )
 
 // Ledger is the interface through which services read and write the ledger.

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"time"
 
-	"domicile/admin/conflict"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
+	"domicile/service/conflict"
 )
 
 // Ledger is the client that services use to read and change the ledger.
@@ -142,7 +143,7 @@ func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.
 	}
 	if c.Address != "" {
 		// A change must not wait for an upgrade only to record an address.
-		if view, err := l.Viewer.View(ctx, state.Local()); err != nil || view.Level() < command.Level25 {
+		if view, err := l.Viewer.View(ctx, state.Local()); err != nil || view.Level() < levels.V0_42 {
 			c.Address = ""
 		}
 	}

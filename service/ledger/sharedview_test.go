@@ -4,14 +4,15 @@ import (
 	"context"
 	"testing"
 
-	"domicile/admin/ledger"
 	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
+	"domicile/service/ledger"
 )
 
 func TestWithSharedView(t *testing.T) {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.MaxLevel)
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, levels.Max)
 	organizations := func(ctx context.Context) int {
 		view, err := ledger.Viewer{Viewer: l}.View(ctx, state.Confirmed())
 		if err != nil {
