@@ -42,7 +42,7 @@ func (srv *server) signInURL(e apps.SignInTarget, returnTo string) string {
 // renderAccountChooser asks the user to choose an account. Each choice is a link that contains a sealed authorization
 // request. Only the signed-in user can use the link that continues with the current account.
 func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResult) error {
-	returnTo := srv.resumeURL(c, next.Request)
+	returnTo := resumePath + next.Request
 	principal, err := srv.currentUser(c)
 	if err != nil { // the session has just ended
 		return redirect(c, srv.signInURL(next.Target, returnTo))
@@ -64,7 +64,7 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 		page.ExpectedEmail = next.Target.Hint
 	}
 	if next.AccountChoice.ContinueRequest != "" {
-		page.ContinueURL = srv.resumeURL(c, next.AccountChoice.ContinueRequest)
+		page.ContinueURL = resumePath + next.AccountChoice.ContinueRequest
 	}
 	return srv.render(c, http.StatusOK, page)
 }
@@ -73,7 +73,7 @@ func (srv *server) renderAccountChooser(c *gin.Context, next apps.AuthorizeResul
 // because the other region cannot read the pending authorization request in returnTo. The result is "" if no request is
 // pending or the application has no such URL.
 func (srv *server) appSignInURL(c *gin.Context, region directory.Region, returnTo string) string {
-	id, _ := srv.findPendingApplication(c, returnTo)
+	id, _ := srv.findPendingApplication(returnTo)
 	if id == "" {
 		return ""
 	}

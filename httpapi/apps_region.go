@@ -21,7 +21,7 @@ const (
 
 // isConnectingAgent reports whether returnTo refers to an agent's pending request.
 func (srv *server) isConnectingAgent(c *gin.Context, returnTo string) bool {
-	id, _ := srv.findPendingApplication(c, returnTo)
+	id, _ := srv.findPendingApplication(returnTo)
 	return id != "" && srv.Apps.HasAgentGrants(c.Request.Context(), id)
 }
 

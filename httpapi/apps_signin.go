@@ -9,7 +9,6 @@ import (
 
 	"domicile/authserver"
 	"domicile/fsm/directory"
-	"domicile/internal/seal"
 	"domicile/internal/telemetry"
 	"domicile/internal/ui"
 	"domicile/oidc/apps"
@@ -20,12 +19,6 @@ const (
 	fieldAbandon = "abandon"
 	fieldConfirm = "confirm"
 	resumePath   = apps.PathAuthorize + "?" + fieldResume + "="
-
-	// requestCookie is the name prefix of the cookies in which v0.2 stores an application's authorization request. In
-	// that release, the URL contains only the cookie's short name. These cookies are still needed during an upgrade
-	// from v0.2, when a browser may reach both old and new nodes.
-	requestCookie  = "domicile_request_"
-	maxRequestName = 16
 
 	// postLogoutCookie stores an application's post-logout redirect URL while the user signs out at the identity
 	// provider.
@@ -51,7 +44,6 @@ func (srv *server) handleAuthorizationRequest(c *gin.Context) error {
 
 // resumeAuthorization resumes or abandons a pending authorization request.
 func (srv *server) resumeAuthorization(c *gin.Context, pending string, abandon bool) error {
-	pending = srv.resolveResumeParam(c, pending)
 	if abandon {
 		return srv.handleAppError(c, srv.Apps.CancelAuthorization(c.Request.Context(), pending))
 	}
@@ -72,27 +64,7 @@ func (srv *server) continueAuthorization(c *gin.Context, next apps.AuthorizeResu
 	case next.Confirmation != nil:
 		return srv.renderConfirmation(c, next.Confirmation)
 	}
-	return redirect(c, srv.signInURL(next.Target, srv.resumeURL(c, next.Request)))
-}
-
-// resumeURL returns the URL that resumes a sealed authorization request. While v0.2 nodes may still be running, it
-// stores the request in a cookie.
-func (srv *server) resumeURL(c *gin.Context, request string) string {
-	if !srv.Apps.IsUpgrading(c.Request.Context()) {
-		return resumePath + request
-	}
-	name := seal.RandomText(9)
-	srv.setCookie(c, srv.cookieName(requestCookie+name), request, apps.RequestLifetime)
-	return resumePath + name
-}
-
-// resolveResumeParam returns the sealed authorization request for a resume parameter. The parameter usually contains the
-// request itself. In the v0.2 format, it contains the name of a cookie that holds the request.
-func (srv *server) resolveResumeParam(c *gin.Context, text string) string {
-	if len(text) > maxRequestName {
-		return text
-	}
-	return cookieValue(c.Request, srv.cookieName(requestCookie+text))
+	return redirect(c, srv.signInURL(next.Target, resumePath+next.Request))
 }
 
 // redirectPostToGet returns a handler that redirects a POST request to an equivalent GET request at the given path

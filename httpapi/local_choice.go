@@ -20,7 +20,7 @@ func (srv *server) choiceCookieName() string { return srv.cookieName(local.Choic
 // an emailed code.
 func (srv *server) getOrganizationChooser(c *gin.Context) error {
 	returnTo := oidc.SanitizeReturnURL(c.Query("return_to"))
-	application, _ := srv.findPendingApplication(c, returnTo)
+	application, _ := srv.findPendingApplication(returnTo)
 	choices, err := srv.Local.ListOrganizations(c.Request.Context(), srv.browserFromRequest(c), application)
 	if err != nil {
 		return srv.renderChoiceRefusal(c, err, returnTo)

@@ -26,7 +26,6 @@ const (
 	pathCallback       = "/signin-oidc"
 	regionCookie       = "domicile_region"
 	fieldSwitchAccount = "another" // asks the identity provider to let the user choose a different account
-	fieldRegion        = "region"
 	maxInputLength     = 500
 	regionMaxAge       = 365 * 24 * time.Hour
 )
@@ -153,9 +152,6 @@ func (srv *server) startSignIn(c *gin.Context) error {
 		return directory.Errorf(directory.KindInvalid, "", "the form data is malformed or too large")
 	}
 	form := c.Request.PostForm
-	if id := form.Get(fieldRegion); id != "" {
-		return srv.switchRegion(c, id, form.Get("email"), form.Get("return_to"))
-	}
 	request := oidc.StartRequest{
 		Email:            normalizeEmail(form.Get("email")),
 		OrganizationSlug: srv.resolveSlug(c, form.Get("organization"), false),
@@ -170,17 +166,6 @@ func (srv *server) startSignIn(c *gin.Context) error {
 		return nil
 	}
 	return srv.startProviderSignIn(c, request)
-}
-
-// switchRegion redirects the browser to another region. Only the sign-in page of v0.19 and earlier posts a region, and a browser
-// may still have that page open.
-func (srv *server) switchRegion(c *gin.Context, id, input, returnTo string) error {
-	for _, region := range srv.regionLinks(c, loginHintQuery(input), returnTo) {
-		if region.ID == id {
-			return redirectToExternalURL(c, region.URL)
-		}
-	}
-	return redirect(c, pathLogin)
 }
 
 // isAlreadySignedIn reports whether the user who is starting a sign-in already has a session in this browser. This
@@ -206,8 +191,8 @@ func (srv *server) startProviderSignIn(c *gin.Context, request oidc.StartRequest
 // redirectToProvider redirects the browser to the identity provider. If it returns an error, it has not written a
 // response.
 func (srv *server) redirectToProvider(c *gin.Context, request oidc.StartRequest) error {
-	target := srv.shortenReturnURL(c, request.ReturnTo)
-	_, demand := srv.findPendingApplication(c, request.ReturnTo)
+	target := srv.shortenReturnURL(request.ReturnTo)
+	_, demand := srv.findPendingApplication(request.ReturnTo)
 	demand.ForceLogin = demand.ForceLogin || request.Requirements.ForceLogin
 	demand.Select = demand.Select || request.Requirements.Select
 	request.Requirements = demand
@@ -326,7 +311,7 @@ func (srv *server) handleFailedCallback(c *gin.Context, err error, connection di
 		return err
 	}
 	telemetry.EventFrom(c.Request.Context()).SetError(string(refusal.Reason))
-	_, demand := srv.findPendingApplication(c, refusal.ReturnTo)
+	_, demand := srv.findPendingApplication(refusal.ReturnTo)
 	switch {
 	case refusals.IsPossibleDuplicateCallback(refusal) && demand == (oidc.AuthRequirements{}) && srv.isSignedIn(c):
 		return redirect(c, oidc.SanitizeReturnURL(refusal.ReturnTo))

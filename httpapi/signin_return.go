@@ -39,13 +39,13 @@ type returnURL struct {
 }
 
 // shortenReturnURL converts returnTo to a form that is short enough to pass through the identity provider.
-func (srv *server) shortenReturnURL(c *gin.Context, returnTo string) returnURL {
+func (srv *server) shortenReturnURL(returnTo string) returnURL {
 	returnTo = oidc.SanitizeReturnURL(returnTo)
-	if len(returnTo) <= maxShortReturnURL || srv.Apps == nil || srv.Apps.IsUpgrading(c.Request.Context()) {
+	if len(returnTo) <= maxShortReturnURL || srv.Apps == nil {
 		return returnURL{short: returnTo}
 	}
 	query := url.Values{}
-	id, demand := srv.findPendingApplication(c, returnTo)
+	id, demand := srv.findPendingApplication(returnTo)
 	for name, value := range map[string]string{
 		fieldApp: string(id), "prompt": promptParam(demand), "max_age": maxAgeParam(demand),
 	} {
@@ -76,12 +76,12 @@ func maxAgeParam(demand oidc.AuthRequirements) string {
 // findPendingApplication returns the application ID and sign-in requirements from the pending authorization request in
 // returnTo. It returns zero values if no request is pending. A user could tamper with a shortened return URL, but this
 // is harmless because the sign-in is later checked against the sealed request.
-func (srv *server) findPendingApplication(c *gin.Context, returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
+func (srv *server) findPendingApplication(returnTo string) (directory.ApplicationID, oidc.AuthRequirements) {
 	if srv.Apps == nil {
 		return "", oidc.AuthRequirements{}
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		id, demand := srv.Apps.InspectRequest(srv.resolveResumeParam(c, pending))
+		id, demand := srv.Apps.InspectRequest(pending)
 		return id, oidc.AuthRequirements(demand)
 	}
 	return parseShortReturnURL(returnTo)
@@ -133,7 +133,7 @@ func (srv *server) returnCookieName() string {
 func (srv *server) followReturnURL(c *gin.Context) error {
 	long := oidc.SanitizeReturnURL(cookieValue(c.Request, srv.returnCookieName()))
 	if long == "/" {
-		id, _ := srv.findPendingApplication(c, c.Request.URL.RequestURI())
+		id, _ := srv.findPendingApplication(c.Request.URL.RequestURI())
 		return srv.redirectToAppStartPage(c, id)
 	}
 	srv.setReturnCookie(c, c.Request.URL.Path, "")
@@ -222,7 +222,7 @@ func (srv *server) resumeIfSignedIn(c *gin.Context, returnTo string) (redirected
 		return false
 	}
 	if pending, ok := strings.CutPrefix(returnTo, resumePath); ok {
-		next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), session, srv.resolveResumeParam(c, pending))
+		next, err := srv.Apps.ResumeAuthorization(c.Request.Context(), session, pending)
 		if err == nil && next.Confirmation != nil {
 			return redirect(c, resumePath+next.Confirmation.Request) == nil
 		}

@@ -12,7 +12,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -59,7 +58,7 @@ func (f *flow) countNotifications(detail string) (n int) {
 
 // The first sign-in pins the connection's algorithm. The pin remains for as long as the IdP advertises that algorithm.
 func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256, jose.PS256)
 	f.mustSignIn("alice@acme.example")
@@ -105,7 +104,7 @@ func TestAlgorithm_isPinnedAtFirstSignIn(t *testing.T) {
 // Every supported algorithm can be pinned. A token that uses a different algorithm is refused, and that algorithm is
 // recorded for an owner to approve.
 func TestAlgorithmPin_supportsAllAlgorithms(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	all := []jose.SignatureAlgorithm{
 		jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
@@ -124,7 +123,7 @@ func TestAlgorithmPin_supportsAllAlgorithms(t *testing.T) {
 
 // If an IdP switches algorithms abruptly, the new algorithm is accepted as soon as the IdP advertises it.
 func TestAlgorithm_isAcceptedOnceAdvertised(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256)
 	f.mustSignIn("alice@acme.example")
@@ -151,7 +150,7 @@ func TestAlgorithm_isAcceptedOnceAdvertised(t *testing.T) {
 }
 
 func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	f.mustSignIn("alice@acme.example")
@@ -168,7 +167,7 @@ func TestAlgorithm_isNotRecordedFromInvalidToken(t *testing.T) {
 
 // A sign-in with an unapproved algorithm is refused even if that algorithm cannot be recorded in the ledger.
 func TestAlgorithmPin_isEnforcedWhenLedgerWriteFails(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	f.mustSignIn("alice@acme.example")
@@ -191,7 +190,7 @@ func TestAlgorithmPin_isEnforcedWhenLedgerWriteFails(t *testing.T) {
 // Logout tokens must also use the pinned algorithm. Unlike an ID token, a logout token with a different algorithm does
 // not prompt an owner to approve the change.
 func TestAlgorithmPin_appliesToLogoutTokens(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.setAlgorithms(jose.RS256, jose.RS256, jose.ES256)
 	session := f.mustSignIn("alice@acme.example")
@@ -225,7 +224,7 @@ func TestAlgorithmPin_isSetOnceByConcurrentSignIns(t *testing.T) {
 		"same algorithm": jose.RS256, "different algorithms": jose.ES256,
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, levels.V0_2)
+			f := newFlow(t)
 			f.addAlice(nil)
 			f.addAccount("sub-bob", "bob@acme.example", nil)
 			f.addUser(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")

@@ -9,7 +9,6 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/oidc/provider"
@@ -32,7 +31,7 @@ func (f *flow) addSigningKey(use directory.KeyUse) string {
 
 // The IdP verifies the client assertion with keys that it fetches from our key set.
 func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.settings.AuthMethod = directory.AuthPrivateKey
 	f.putConnection("", "")
 	f.addAlice(nil)
@@ -61,7 +60,7 @@ func TestFlow_authenticatesWithPrivateKeyJWT(t *testing.T) {
 }
 
 func TestClientAssertion(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.settings.AuthMethod = directory.AuthPrivateKey
 	f.putConnection("", "")
 	id := f.addSigningKey(directory.KeyClientAssertion)

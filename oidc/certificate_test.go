@@ -13,7 +13,6 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/oidc/provider"
@@ -52,7 +51,7 @@ func (f *flow) downloadCertificate() *x509.Certificate {
 // Every node serves the same certificate. Client assertions identify the certificate as specified in the Entra ID
 // documentation.
 func TestClientCertificate(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	entra, meta := f.entraConnection()
 	f.addSigningKey(directory.KeyClientAssertion)
 	if _, err := f.service.ClientCertificate(t.Context()); directory.KindOf(err) != directory.KindNotFound {
@@ -113,7 +112,7 @@ func TestClientCertificate(t *testing.T) {
 
 // During certificate rotation, the code exchange succeeds whether the IdP has the old certificate or the new one.
 func TestExchange_triesBothCertificatesDuringRotation(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	entra, meta := f.entraConnection()
 	f.addSigningKey(directory.KeyCertificate)

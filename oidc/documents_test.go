@@ -10,7 +10,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -27,7 +26,7 @@ var providerDown = oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryF
 // A node that has just started can sign users in while the IdP's discovery and JWKS endpoints are down. It uses the
 // documents that another node stored in the ledger, as long as they are recent enough.
 func TestAttack43_restartedNodeUsesStoredMetadata(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushProviderDocuments()
@@ -68,7 +67,7 @@ func (r *timeoutRecorder) RoundTrip(request *http.Request) (*http.Response, erro
 
 // An unresponsive IdP delays the sign-in only briefly.
 func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	f.flushProviderDocuments()
@@ -89,7 +88,7 @@ func TestAttack43_restartedNodeToleratesUnresponsiveIdP(t *testing.T) {
 
 // A node can use rotated keys that another node fetched, even while the IdP's JWKS endpoint is down.
 func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
 	firstNode := f.service
@@ -106,7 +105,7 @@ func TestFlow_usesKeysFetchedByAnotherNode(t *testing.T) {
 }
 
 func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	issuer := f.provider.Issuer()
 	seq := func() uint64 {
@@ -135,7 +134,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	}
 	f.Advance(61 * time.Minute)
 	refresh()
-	if got := seq(); got != start+2 {
+	if got := seq(); got != start+1 { // One command has both fetch times.
 		t.Errorf("an hour later: %d after %d", got, start)
 	}
 	if err := f.provider.RotateKey(); err != nil {
@@ -143,7 +142,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 	}
 	f.Advance(15 * time.Minute)
 	refresh()
-	if got := seq(); got != start+3 {
+	if got := seq(); got != start+2 {
 		t.Errorf("after a rotation: %d after %d", got, start)
 	}
 	if f.counterValue("domicile_oidc_endpoints_moved_total") != 0 {
@@ -161,7 +160,7 @@ func TestRefreshProviders_skipsRedundantWrites(t *testing.T) {
 }
 
 func TestRefreshProviders(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.mustApply(&command.PutConnection{
 		ID: "off", Issuer: "https://off.example", ClientID: "x", ClientSecret: f.sealSecret("x"),
 		ConnectionSettings: f.settings,
@@ -193,7 +192,7 @@ func TestRefreshProviders(t *testing.T) {
 
 // Run stores fetched documents in the ledger in the background. It returns when its context is canceled.
 func TestRun(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})

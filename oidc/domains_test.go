@@ -5,14 +5,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // If an organization has several connections, the domain of the email address determines which one is used. A request
 // can override this by naming a connection.
 func TestFindConnection(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
 	put := func(id directory.ConnectionID, enabled bool, domains ...string) {
 		l.mustApply(&command.PutConnection{
 			ID: id, Issuer: testIssuer, ClientID: string(id), Enabled: enabled, Domains: domains,
@@ -46,7 +44,6 @@ func TestFindConnection(t *testing.T) {
 // An IdP cannot revoke the sessions of users in another connection's domain.
 func TestFindSubjectByEmail_staysInTheConnectionsDomains(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
 	l.mustApply(&command.PutConnection{
 		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true, Domains: []string{"acme.test"},
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},

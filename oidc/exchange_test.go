@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 	"domicile/oidc/provider"
 )
@@ -15,7 +14,7 @@ import (
 // During client secret rotation, sign-in works with whichever secret the IdP currently has.
 func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 	const previous = "domicile_oidc_previous_secret_total"
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.putConnection("a newer secret", flowSecret)
 	f.mustSignIn("alice@acme.example")
@@ -50,7 +49,7 @@ func TestFlow_fallsBackToPreviousSecret(t *testing.T) {
 
 // ProbeClientCredentials determines which of two secrets an IdP accepts, without a sign-in.
 func TestProbeClientCredentials(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	for name, c := range map[string]struct {
 		newest, previous string
 		faults           []oidctest.Fault
@@ -76,7 +75,7 @@ func TestProbeClientCredentials(t *testing.T) {
 // Some IdPs invalidate the code when client authentication fails, so trying the wrong secret fails the sign-in. Each
 // node must remember which secret works, so that only its first sign-in fails.
 func TestFlow_remembersWhichSecretWorks(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.putConnection("a newer secret", flowSecret)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.CodeBurned}})
@@ -93,7 +92,7 @@ func TestFlow_remembersWhichSecretWorks(t *testing.T) {
 // The previous secret is tried only if the IdP rejects the current secret. It is not tried if the IdP is down or
 // rejects the code.
 func TestFlow_triesPreviousSecretOnlyAfterRejection(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.putConnection(flowSecret, "the old one")
 	for fault, want := range map[oidctest.Fault]Reason{

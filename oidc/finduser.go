@@ -11,13 +11,12 @@ import (
 	"domicile/oidc/match"
 )
 
-const maxResolveAttempts = 4 // maximum attempts if links are outdated, or concurrent sign-ins race to create the same user
+const maxResolveAttempts = 4 // maximum attempts if concurrent requests race to create the same user
 
 // resolvedUser holds the user that an identity belongs to, along with the organization's current sign-in policy.
 type resolvedUser struct {
 	match.Result
 	policy directory.SignInPolicy
-	level  uint64    // current ledger level
 	groups groupList // the update of the user's groups to send to the ledger
 }
 
@@ -87,16 +86,6 @@ func (s *Service) findOrCreateUser(
 		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
 			return resolvedUser{}, refusal
 		}
-		if view.Level() < command.Level15 {
-			// A sign-in cannot update links yet, so it deletes the outdated ones first, and keeps the subject of an existing one.
-			if len(result.Update.Retires) > 0 {
-				if refusal := s.deleteLinks(ctx, connection, result.Update.Retires); refusal != nil {
-					return resolvedUser{}, refusal
-				}
-				continue
-			}
-			result.Subject, result.Update = cmp.Or(result.Update.Continues, result.Subject), command.LinkUpdate{}
-		}
 		if result.NewUser != nil {
 			if refusal := id.groups.checkLimit(); refusal != nil {
 				return resolvedUser{}, refusal
@@ -113,7 +102,7 @@ func (s *Service) findOrCreateUser(
 			if refusal := groups.checkLimit(); refusal != nil {
 				return resolvedUser{}, refusal.withUser(result.User.ID)
 			}
-			return resolvedUser{result, o.Record().SignIn, view.Level(), groups}, nil
+			return resolvedUser{result, o.Record().SignIn, groups}, nil
 		case directory.KindConflict: // a concurrent request created the user, so retry
 		case directory.KindUnavailable, directory.KindExpired:
 			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
@@ -160,21 +149,6 @@ func isSettled(result *match.Result, id *identity) bool {
 	}
 	needsAddress := result.User.Source == directory.SourceJIT || !result.Linked && result.Evidence == directory.EvidenceUserName
 	return len(id.Emails) > 0 || !needsAddress
-}
-
-// deleteLinks deletes the links with the given subjects. Deleting a link also ends the sessions that were opened through it.
-func (s *Service) deleteLinks(ctx context.Context, connection *directory.Connection, subjects []string) *Refusal {
-	for _, subject := range subjects {
-		_, err := propose(ctx, s.deps.Proposer, command.Command{
-			Organization: connection.Organization, Actor: "connection:" + string(connection.ID),
-			Payload: &command.DeleteLink{Connection: connection.ID, Issuer: connection.Issuer, Subject: subject},
-		})
-		if err != nil && directory.KindOf(err) != directory.KindNotFound {
-			// KindNotFound is ignored, because it means that the link was deleted concurrently.
-			return newRefusal(ledgerErrorReason(err), err)
-		}
-	}
-	return nil
 }
 
 // createUser creates a just-in-time user and returns its record.

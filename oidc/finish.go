@@ -255,7 +255,7 @@ func (s *Service) revalidateConnection(ctx context.Context, t *transaction) (*di
 	}
 	// Skip the settings comparison for a test sign-in. Its connection is recreated for the callback, so the comparison
 	// would always fail.
-	hasOtherSettings := s.test == nil && !t.matchesConnection(connection)
+	hasOtherSettings := s.test == nil && connection.TrustFingerprint() != t.Trust
 	if hasOtherSettings || connection.Issuer != t.Issuer || t.RedirectURI != s.deps.Region.RedirectURI(connection) {
 		return nil, newRefusal(ReasonConnectionChanged, nil)
 	}

@@ -15,7 +15,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
@@ -44,15 +43,12 @@ const (
 	flowAgent    = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"
 )
 
-func newFlow(t *testing.T, level uint64) *flow {
+func newFlow(t *testing.T) *flow {
 	t.Helper()
 	f := &flow{
 		ledger: newLedger(t), t: t, ring: seal.GenerateKeyring(), logs: new(bytes.Buffer), callbacks: make(chan Callback, 1),
 	}
 	f.settings.AuthMethod = directory.AuthBasic
-	if level > 1 {
-		f.mustApply(&command.RaiseLevel{Level: level})
-	}
 	f.server = httptest.NewServer(http.HandlerFunc(f.handleRequest))
 	t.Cleanup(f.server.Close)
 	f.restart()
@@ -186,6 +182,17 @@ func (f *flow) assertSignInRefused(email string, want Reason) {
 	f.assertRefusal(err, want)
 }
 
+// assertSignInHeld checks that a sign-in waits for an owner, and the reason that the sign-in log gives. It returns the refusal.
+func (f *flow) assertSignInHeld(email string, want Reason) *Refusal {
+	f.t.Helper()
+	_, err := f.signIn(email)
+	refusal, ok := err.(*Refusal)
+	if !ok || refusal.Reason != ReasonHeld || refusal.logReason != want {
+		f.t.Fatalf("got %+v, want a hold with the reason %s", err, want)
+	}
+	return refusal
+}
+
 func (f *flow) assertRefusal(err error, want Reason) {
 	f.t.Helper()
 	refusal, ok := err.(*Refusal)
@@ -233,7 +240,7 @@ func parseQuery(t *testing.T, rawURL string) url.Values {
 
 // The connection's settings are sent in the authentication request, and the response is validated against them.
 func TestFlow_appliesConnectionSettings(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.settings = directory.ConnectionSettings{
 		AuthMethod: directory.AuthPost, ResponseMode: directory.ResponseFormPost, Prompt: "login", MaxAge: 300,
 		ACRValues: []string{"phr", "phrh"}, Scopes: []string{"groups", "email"},
@@ -279,7 +286,7 @@ func TestFlow_appliesConnectionSettings(t *testing.T) {
 }
 
 func TestFlow_omitsOptionalParametersByDefault(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(map[string]any{"auth_time": f.Now().Add(-1000 * 3600e9).Unix()})
 	redirect, _ := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	query := parseQuery(t, redirect.URL)
@@ -317,29 +324,9 @@ func TestLoginHint(t *testing.T) {
 	}
 }
 
-// Users can sign in while a region is being upgraded, and older nodes can apply every command that the sign-in writes.
-func TestFlow_worksAtFirstLedgerLevel(t *testing.T) {
-	f := newFlow(t, 1)
-	f.SetBeforeApplyHook(func(c command.Command) error {
-		if _, level := c.EncodeWithLevel(); level > 1 {
-			t.Errorf("a command of level %d was proposed", level)
-		}
-		return nil
-	})
-	f.addAlice(nil)
-	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
-	if _, err := f.service.FinishSignIn(t.Context(), callback); err != nil {
-		t.Fatal(err)
-	}
-	f.Advance(2 * 60e9)
-	f.mustSignIn("alice@acme.example")
-	f.service.flushSessionActivity(t.Context())
-	f.flushProviderDocuments()
-}
-
 // An IdP-initiated sign-in identifies its connection either by ID or by an issuer that only one connection uses.
 func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	redirect, callback := f.runUntilCallback(StartRequest{
 		Issuer: f.provider.Issuer(), LoginHint: "00u1", ReturnTo: "/target", Email: "x@elsewhere.example",
@@ -381,7 +368,7 @@ func TestFlow_supportsProviderInitiatedSignIn(t *testing.T) {
 // A connection is configured to use either the shared redirect URI or its own. It accepts callbacks only at the
 // configured URI.
 func TestFlow_requiresConfiguredRedirectURI(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	_, own := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	own.Connection = ""

@@ -19,8 +19,6 @@ import (
 type groupList struct {
 	status directory.GroupStatus
 	groups []command.SignInGroup // sorted by name
-	// informs is set if the list changes no membership, and is sent only for the connection's group history.
-	informs bool
 }
 
 // newGroupList converts the values of a group claim. Values are compared exactly, because names that differ only in case can be
@@ -179,8 +177,7 @@ func (l groupList) compareWith(o *state.Organization, connection directory.Conne
 	case !confirmed:
 		return l
 	case l.status == directory.GroupsJoined && !wasJoinedReported(o, connection):
-		l.informs = true // the group is older than the warning
-		return l
+		return l // The group is older than the warning.
 	}
 	return groupList{status: directory.GroupsUnchanged}
 }
@@ -201,8 +198,7 @@ func (l groupList) forUserWithoutGroups(o *state.Organization, id directory.Conn
 	case l.status == directory.GroupsAbsent:
 		return groupList{status: directory.GroupsMissing}
 	case connection.GroupHistory.Arrival != directory.ClaimArrived:
-		l.informs = true
-		return l
+		return l // It changes no membership, but the connection's group history records that the claim has arrived.
 	}
 	return groupList{}
 }
@@ -220,20 +216,4 @@ func (l groupList) reading(claim string) Reading {
 	}
 	reading.Value = directory.Truncate(reading.Value, maxClaimLength)
 	return reading
-}
-
-// forLevel returns the fields of command.OpenSession. Below level 15, the ledger takes an absent claim for "unknown".
-func (l groupList) forLevel(level uint64) (directory.GroupStatus, []command.SignInGroup) {
-	switch {
-	case level >= command.Level15:
-	case l.informs && len(l.groups) > 0:
-		return directory.GroupsUnchanged, nil
-	case l.informs:
-		return directory.GroupsIgnored, nil
-	case l.status == directory.GroupsJoined:
-		return directory.GroupsChanged, l.groups
-	case l.status > directory.GroupsOverage:
-		return directory.GroupsMissing, nil
-	}
-	return l.status, l.groups
 }

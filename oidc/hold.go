@@ -5,7 +5,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/oidc/match"
 )
@@ -17,7 +16,7 @@ func (s *Service) holdSignIn(
 	ctx context.Context, view *state.View, connection *directory.Connection, id *identity, result *match.Result,
 ) *Refusal {
 	refusal := newMatchRefusal(result, id).withRule(directory.RuleLimits)
-	if s.test != nil || view.Level() < levels.V0_42 {
+	if s.test != nil {
 		return refusal
 	}
 	if result.Cause == directory.HoldChangedExternalID {

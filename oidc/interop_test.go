@@ -9,7 +9,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/oidc/match"
 	"domicile/oidc/oidctest"
 )
@@ -28,7 +27,7 @@ func (f *flow) assertLogged(substrings ...string) {
 // The UserInfo endpoint is called only if the ID token matches no user. Sign-ins that do not need the endpoint succeed
 // even while it is down.
 func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	thin := []oidctest.Fault{oidctest.ThinToken}
 	broken := append(thin, oidctest.UserinfoFails)
@@ -51,7 +50,7 @@ func TestUserInfo_isFetchedOnlyWhenNeeded(t *testing.T) {
 // Just-in-time provisioning requires an email address but not a username, so a UserInfo failure matters only if the ID
 // token has no email address.
 func TestJIT_requiresOnlyEmailAddress(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.addAccount("sub-carol", "carol@acme.example", map[string]any{"preferred_username": 7})
@@ -64,7 +63,7 @@ func TestJIT_requiresOnlyEmailAddress(t *testing.T) {
 // If the connection is marked as authoritative, an email address is trusted unless the email_verified claim is
 // explicitly false.
 func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
-	f := newFlow(t, command.Level3)
+	f := newFlow(t)
 	f.addAccount("sub-guest", "guest@acme.example", map[string]any{"email_verified": nil, "preferred_username": "g"})
 	f.addAccount("sub-other", "other@acme.example", map[string]any{"email_verified": false, "preferred_username": "o"})
 	f.addAccount("sub-away", "away@elsewhere.example", map[string]any{"email_verified": nil, "preferred_username": "a"})
@@ -76,34 +75,31 @@ func TestFlow_trustsEmailFromAuthoritativeConnection(t *testing.T) {
 	f.putConnection(flowSecret, "")
 	f.mustSignIn("guest@acme.example")
 	f.assertSignInRefused("other@acme.example", ReasonNotProvisioned)
-	f.assertSignInRefused("away@elsewhere.example", ReasonNotProvisioned)
+	f.assertSignInHeld("away@elsewhere.example", ReasonNotProvisioned)
 }
 
 // The sign-in log shows the IdP's clock offset and details of why a sign-in was refused.
 func TestSignInLog_includesDiagnostics(t *testing.T) {
-	for level, want := range map[uint64]string{levels.V0_2: "", command.Level3: "iat_from_now=180"} {
-		f := newFlow(t, level)
-		f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
-		f.drift = 3 * time.Minute
-		f.addAlice(nil)
-		f.mustSignIn("alice@acme.example")
-		f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenFails}})
-		f.assertSignInRefused("alice@acme.example", ReasonProviderDown)
-		f.service.flushRefusals(t.Context())
-		var rows []string
-		for row := range f.organization().SignInsAndRefusals() {
-			rows = append(rows, row.Measures)
-		}
-		if len(rows) != 2 || !slices.Contains(rows, want) ||
-			(level == command.Level3) != strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
-			t.Errorf("level %d: %q", level, rows)
-		}
+	f := newFlow(t)
+	f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
+	f.drift = 3 * time.Minute
+	f.addAlice(nil)
+	f.mustSignIn("alice@acme.example")
+	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.TokenFails}})
+	f.assertSignInRefused("alice@acme.example", ReasonProviderDown)
+	f.service.flushRefusals(t.Context())
+	var rows []string
+	for row := range f.organization().SignInsAndRefusals() {
+		rows = append(rows, row.Measures)
+	}
+	if len(rows) != 2 || !slices.Contains(rows, "iat_from_now=180") || !strings.Contains(strings.Join(rows, " "), "status=500 bytes=") {
+		t.Errorf("the measures are %q", rows)
 	}
 }
 
 // Users in hundreds of groups can sign in. If a token exceeds the limit, its size is logged.
 func TestFlow_acceptsLargeTokensUpToLimit(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	groups := make([]string, 1500)
 	for i := range groups {
 		groups[i] = fmt.Sprintf("/departments/engineering/europe/teams/team %d/members and guests of the team, with their deputies", i)
@@ -134,7 +130,7 @@ func TestIsIssuedTo_requiresAZPForMultipleAudiences(t *testing.T) {
 			t.Errorf("aud %v, azp %v: %v", test.audience, test.party, got)
 		}
 	}
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}, "azp": "client"})
 	f.mustSignIn("alice@acme.example")
 	f.addAlice(map[string]any{"aud": []string{"client", "account"}})
@@ -150,7 +146,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 		6 * time.Minute: false, -6 * time.Minute: false,
 	} {
 		t.Run(drift.String(), func(t *testing.T) {
-			f := newFlow(t, levels.V0_2)
+			f := newFlow(t)
 			f.Stop(time.Now()) // Otherwise a new second could begin between issuing and checking the token.
 			f.settings.MaxAge = 60
 			f.putConnection(flowSecret, "")
@@ -171,7 +167,7 @@ func TestFlow_toleratesClockSkew(t *testing.T) {
 
 func TestClientAssertion_usesProviderClock(t *testing.T) {
 	for _, drift := range []time.Duration{4 * time.Minute, -4 * time.Minute} {
-		f := newFlow(t, levels.V0_2)
+		f := newFlow(t)
 		f.settings.AuthMethod = directory.AuthPrivateKey
 		f.putConnection("", "")
 		f.drift = drift
@@ -185,7 +181,7 @@ func TestClientAssertion_usesProviderClock(t *testing.T) {
 // A malformed discovery document and a server error have different refusal reasons, and both are logged with
 // diagnostics.
 func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.DiscoveryHTML}})
 	_, err := f.service.StartSignIn(t.Context(), StartRequest{Connection: connection})
 	f.assertRefusal(err, ReasonProviderUnreadable)
@@ -202,15 +198,15 @@ func TestStartSignIn_classifiesDiscoveryFailures(t *testing.T) {
 func TestLink_relinksRecreatedAccount(t *testing.T) {
 	newSubject := oidctest.Faults{Lasting: []oidctest.Fault{oidctest.SubOther}}
 	t.Run("externalId never was the old subject", func(t *testing.T) {
-		f := newFlow(t, levels.V0_2)
+		f := newFlow(t)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "another-subject", true, "alice@acme.example")
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(newSubject)
-		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // This level has no holds.
+		f.assertSignInHeld("alice@acme.example", ReasonLinkConflict)
 	})
 	t.Run("externalId matches", func(t *testing.T) {
-		f := newFlow(t, levels.V0_41)
+		f := newFlow(t)
 		f.addAccount("sub-alice", "alice@acme.example", nil)
 		f.addUser(directory.SourceSCIM, "alice@acme.example", "sub-alice", true, "alice@acme.example")
 		before := f.mustSignIn("alice@acme.example")
@@ -227,17 +223,15 @@ func TestLink_relinksRecreatedAccount(t *testing.T) {
 			t.Error("the old account still has a session")
 		}
 		f.provider.SetFaults(oidctest.Faults{})
-		f.assertSignInRefused("alice@acme.example", ReasonLinkConflict) // the old account can no longer sign in
+		f.assertSignInHeld("alice@acme.example", ReasonLinkConflict) // the old account can no longer sign in
 	})
 	t.Run("owner deletes the link", func(t *testing.T) {
-		f := newFlow(t, levels.V0_2)
+		f := newFlow(t)
 		f.addAlice(nil)
 		f.mustSignIn("alice@acme.example")
 		f.provider.SetFaults(newSubject)
-		_, err := f.signIn("alice@acme.example")
-		f.assertRefusal(err, ReasonLinkConflict)
-		if refusal, ok := err.(*Refusal); !ok || refusal.logUser != "alice@acme.example" {
-			t.Errorf("%+v does not name the user", err)
+		if refusal := f.assertSignInHeld("alice@acme.example", ReasonLinkConflict); refusal.logUser != "alice@acme.example" {
+			t.Errorf("%+v does not name the user", refusal)
 		}
 		f.mustApply(&command.DeleteLink{Connection: connection, Issuer: f.provider.Issuer(), Subject: "sub-alice"})
 		f.mustSignIn("alice@acme.example")

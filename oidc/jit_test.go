@@ -5,7 +5,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 	"domicile/scim/schema"
@@ -14,7 +13,7 @@ import (
 // newJITFlow returns a flow with just-in-time provisioning enabled.
 func newJITFlow(t *testing.T) *flow {
 	t.Helper()
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.settings.JustInTime = true
 	f.putConnection(flowSecret, "")
 	f.mustApply(&command.UpdateOrganization{OrganizationFields: command.OrganizationFields{
@@ -56,7 +55,12 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 	f.addUser(directory.SourceSCIM, "twin-2", "", true, "twin@acme.example")
 	f.addAlice(nil)
 	f.mustSignIn("alice@acme.example")
-	before := f.FSM.View().Seq()
+	f.SetBeforeApplyHook(func(c command.Command) error {
+		if c.Payload.Kind() != command.KindHoldSignIn {
+			f.t.Errorf("a refused sign-in wrote %T", c.Payload)
+		}
+		return nil
+	})
 	for _, test := range []struct {
 		name, subject, email string
 		claims               map[string]any
@@ -91,16 +95,18 @@ func TestJIT_refusesIneligibleIdentities(t *testing.T) {
 			f.t = t
 			f.provider.RemoveUser("sub-alice")
 			f.addAccount(test.subject, test.email, test.claims)
-			f.assertSignInRefused(test.email, test.want)
+			if test.want == ReasonAmbiguousUser || test.want == ReasonLinkConflict {
+				f.assertSignInHeld(test.email, test.want)
+			} else {
+				f.assertSignInRefused(test.email, test.want)
+			}
 			f.provider.RemoveUser(test.subject)
 			if test.want.Class() != ClassNotProvisioned {
 				t.Error("the error page would reveal whether the user exists")
 			}
 		})
 	}
-	if got := f.FSM.View().Seq(); got != before {
-		t.Errorf("%d commands were written", got-before)
-	}
+	f.SetBeforeApplyHook(nil)
 	f.t = t
 	f.settings.JustInTime = false
 	f.putConnection(flowSecret, "")

@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -27,7 +28,7 @@ func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster
 
 func newLedger(tb testing.TB) *ledger {
 	tb.Helper()
-	l := &ledger{tb: tb, Ledger: fsmtest.New(tb, testIdentity(), 1)}
+	l := &ledger{tb: tb, Ledger: fsmtest.New(tb, testIdentity(), levels.Max)}
 	l.mustApply(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example", "acme.test"}, RootEmail: "root@acme.example",
 		Profile: directory.ProfileInterop,

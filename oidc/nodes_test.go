@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -18,7 +18,7 @@ type region struct {
 
 func newRegion(t *testing.T, nodes int) *region {
 	t.Helper()
-	r := &region{flow: newFlow(t, levels.V0_2)}
+	r := &region{flow: newFlow(t)}
 	r.addAlice(nil)
 	r.Stop(time.Unix(2e9, 0))
 	for range nodes {
@@ -91,17 +91,19 @@ func TestNodes_fetchEachDocumentOnce(t *testing.T) {
 	r.assertFetchCounts("keys that are no longer fresh", 0, 1)
 }
 
-// In steady state, only the leader fetches documents, and it writes to the ledger once per fetch.
+// In steady state, only the leader fetches documents, and it writes to the ledger once per refresh.
 func TestNodes_onlyLeaderRefreshesDocuments(t *testing.T) {
 	r := newRegion(t, 2)
 	r.runRefreshJob()
-	start, writes := r.FSM.View().Seq(), 0
+	commands := make(map[command.Kind]int)
+	r.SetBeforeApplyHook(func(c command.Command) error {
+		commands[c.Payload.Kind()]++
+		return nil
+	})
 	for minute := 0; minute < 24*60; minute += 5 {
 		r.Advance(5 * time.Minute)
 		if minute%15 == 0 {
-			before := r.FSM.View().Seq()
 			r.runRefreshJob()
-			writes += int(r.FSM.View().Seq() - before)
 		}
 		if minute%20 == 0 {
 			r.useNode(minute / 20 % 2).mustSignIn("alice@acme.example")
@@ -112,12 +114,8 @@ func TestNodes_onlyLeaderRefreshesDocuments(t *testing.T) {
 	if k < 96 || k > 98 || d < 23 || d > 26 {
 		t.Errorf("fetched the discovery document %d times and the keys %d times in one day", d, k)
 	}
-	if writes < 118 || writes > 124 {
-		t.Errorf("%d writes", writes)
-	}
-	// Each of the remaining 72 writes opens a session. The first one also pins the algorithm.
-	if rest := int(r.FSM.View().Seq()-start) - writes; rest != 72 {
-		t.Errorf("%d other writes", rest)
+	if writes := commands[command.KindTouchProviders]; writes < 95 || writes > 96 || commands[command.KindOpenSession] != 72 || len(commands) != 2 {
+		t.Errorf("the commands are %v, want one for each refresh and each sign-in", commands)
 	}
 }
 

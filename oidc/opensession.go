@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -36,8 +35,6 @@ func (p *sessionParams) lifetime(now time.Time) time.Duration {
 }
 
 // buildCommand returns the command that marks the sign-in as completed, links the identity and opens the session.
-// Fields added in later releases are set only if the ledger's level supports them, so that users can sign in during an
-// upgrade.
 func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 	t, id := p.transaction, p.identity
 	cmd := &command.OpenSession{
@@ -51,31 +48,21 @@ func (p *sessionParams) buildCommand(now time.Time) *command.OpenSession {
 		Issuer:            id.issuer,
 		Subject:           p.Subject,
 		Link:              p.Update,
+		SessionDetails:    command.SessionDetails{Idle: p.policy.SessionIdle, Methods: id.methods, Agent: p.agent, Address: p.address},
+		ProviderSID:       id.sid,
+		Context:           id.context,
+		Algorithm:         id.signed.algorithm,
+		AuthTime:          directory.Time(time.Unix(id.authTime, 0).UnixMicro()),
+		Measures:          id.measures,
+		Previous:          p.previous,
+		Rule:              p.Rule,
+		Era:               t.Era,
+		GroupStatus:       p.groups.status,
+		Groups:            p.groups.groups,
 	}
-	if p.level < levels.V0_2 {
-		return cmd
-	}
-	cmd.SessionDetails = command.SessionDetails{
-		Idle: p.policy.SessionIdle, Methods: id.methods, Agent: p.agent, Address: p.address,
-	}
-	cmd.ProviderSID = id.sid
-	cmd.Context = id.context
-	cmd.Algorithm = id.signed.algorithm
-	cmd.AuthTime = directory.Time(time.Unix(id.authTime, 0).UnixMicro())
-	if p.level >= command.Level3 {
-		cmd.Measures = id.measures
-	}
-	if p.level >= command.Level11 {
-		cmd.Previous = p.previous
-	}
-	if p.level >= levels.V0_42 {
-		cmd.Rule, cmd.Era = p.Rule, t.Era
-	}
-	if p.level >= levels.V0_42 && !p.Linked {
+	if !p.Linked {
 		cmd.Details = (&directory.SignInDetails{Account: id.receivedAccount()}).Truncate()
 	}
-	// The remaining fields are set only for connections that already require their level.
-	cmd.GroupStatus, cmd.Groups = p.groups.forLevel(p.level)
 	if p.connection.IsSAML() {
 		cmd.Assertion, cmd.AssertionExpiry = id.assertion, directory.Time(id.assertionExpiry.Add(replayMargin).UnixMicro())
 	}

@@ -11,7 +11,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -171,25 +170,11 @@ func (s *Service) flushRefusals(ctx context.Context) {
 }
 
 // queueRefusalCommands queues the commands that record one organization's refusals. It drops the rows if the
-// organization or connection was deleted, or if the ledger's level does not support refusals yet.
+// organization was deleted.
 func (s *Service) queueRefusalCommands(view *state.View, organization directory.OrganizationID, rows []directory.SignIn) {
-	if _, known := view.Organization(organization); !known || view.Level() < levels.V0_2 {
+	if _, known := view.Organization(organization); !known {
 		s.releaseRefusals(rows, recordDropped)
 		return
-	}
-	for i := range rows {
-		if view.Level() < command.Level3 {
-			rows[i].Measures = ""
-		}
-		if rows[i].Method == directory.SignInProvider && view.Level() < command.Level6 {
-			rows[i].Email = ""
-		}
-		if view.Level() < levels.V0_42 {
-			rows[i].Rule, rows[i].Details = 0, nil
-			if rows[i].Reason == string(ReasonSAMLRelayState) { // nodes of the previous release cannot explain it
-				rows[i].Reason = string(ReasonSAMLUnsolicited)
-			}
-		}
 	}
 	slices.SortStableFunc(rows, func(a, b directory.SignIn) int { return cmp.Compare(a.At, b.At) })
 	for batch := range slices.Chunk(rows, directory.MaxRefusalBatch) {

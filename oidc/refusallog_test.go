@@ -11,7 +11,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // flushAndListRefusals flushes the buffered refusals and returns those in acme's log, oldest first.
@@ -33,7 +32,7 @@ func unsolicitedCallback() Callback {
 // Each refusal appears in the organization's sign-in log, with the reference code that the error page shows. The entry
 // contains only the details that are known.
 func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAccount("sub-nobody", "nobody@acme.example", nil)
 	f.addAccount("sub-gone", "gone@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "gone@acme.example", "", false, "gone@acme.example")
@@ -46,23 +45,23 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 		}
 	}
 	_, err := f.signIn("nobody@acme.example")
-	wantRefusal(err, ReasonNotProvisioned, "provider connection  Firefox on Linux 192.0.2.7")
+	wantRefusal(err, ReasonNotProvisioned, "provider connection  nobody@acme.example Firefox on Linux 192.0.2.7")
 	_, err = f.signIn("gone@acme.example")
-	wantRefusal(err, ReasonInactive, "provider connection gone@acme.example Firefox on Linux 192.0.2.7")
+	wantRefusal(err, ReasonInactive, "provider connection gone@acme.example gone@acme.example Firefox on Linux 192.0.2.7")
 	_, err = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
-	wantRefusal(err, ReasonTransactionMissing, "provider connection  Firefox on Linux 192.0.2.7")
+	wantRefusal(err, ReasonTransactionMissing, "provider connection   Firefox on Linux 192.0.2.7")
 	_, late := f.runUntilCallback(StartRequest{Connection: connection}, "nobody@acme.example")
 	f.Advance(transactionLifetime)
 	late.Connection = "" // with the shared redirect URI, only the transaction cookie identifies the connection
 	_, err = f.service.FinishSignIn(t.Context(), late)
-	wantRefusal(err, ReasonTransactionExpired, "provider connection  Firefox on Linux 192.0.2.7")
+	wantRefusal(err, ReasonTransactionExpired, "provider connection   Firefox on Linux 192.0.2.7")
 	first := f.flushAndListRefusals()
 	f.restart()
 	f.provider.Close()
 	_, err = f.service.StartSignIn(t.Context(), StartRequest{
 		Email: "nobody@acme.example", UserAgent: "curl", Address: "198.51.100.9",
 	})
-	wantRefusal(err, ReasonProviderDown, "provider connection   198.51.100.9")
+	wantRefusal(err, ReasonProviderDown, "provider connection  nobody@acme.example  198.51.100.9")
 
 	// These refusals do not belong to any organization.
 	other := unsolicitedCallback()
@@ -81,8 +80,8 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 		t.Fatalf("%d and %d rows", len(first), len(rows))
 	}
 	for _, row := range rows {
-		got := fmt.Sprint(row.Reason, " ", row.Method, " ", row.Connection, " ", row.User, " ", row.Agent, " ", row.Address)
-		if got != want[row.Reference] || row.Email != "" || row.At == 0 {
+		got := fmt.Sprint(row.Reason, " ", row.Method, " ", row.Connection, " ", row.User, " ", row.Email, " ", row.Agent, " ", row.Address)
+		if got != want[row.Reference] || row.At == 0 {
 			t.Errorf("%q: %q, want %q", row.Reference, got, want[row.Reference])
 		}
 	}
@@ -91,7 +90,7 @@ func TestRefusalLog_recordsReferenceAndDetails(t *testing.T) {
 // Once the limit is reached, similar refusals are merged into the first matching row. A refusal with a different reason
 // still gets its own row.
 func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	const many = maxUnmergedRefusals + 10
 	for range many {
 		_, err := f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -132,7 +131,7 @@ func TestRefusalLog_mergesSimilarRefusals(t *testing.T) {
 // A failed write is retried. The retry creates no duplicates, even if the first write was applied and only its response
 // was lost. Refusals that arrive in the meantime are written afterward.
 func TestRefusalLog_retriesFailedWrite(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	lost := func(command.Command) error { return directory.Unavailable(time.Second, nil, "no answer") }
 	for i, fail := range []func(func(command.Command) error){f.SetBeforeApplyHook, f.SetAfterApplyHook} {
 		_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
@@ -153,7 +152,7 @@ func TestRefusalLog_retriesFailedWrite(t *testing.T) {
 // A partitioned node keeps its refusals buffered. The refusals are dropped if the ledger rejects the write or if the
 // ledger is still at level 1.
 func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.Stop(time.Now())
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
@@ -183,11 +182,6 @@ func TestRefusalLog_buffersWhilePartitioned(t *testing.T) {
 	}
 	if !strings.Contains(f.logs.String(), "refused sign-ins to the sign-in log; dropping the entries") {
 		t.Error("the dropped refusals were not logged")
-	}
-	f = newFlow(t, 1)
-	_, _ = f.service.FinishSignIn(t.Context(), unsolicitedCallback())
-	if rows := f.flushAndListRefusals(); len(rows) != 0 {
-		t.Errorf("a ledger of level 1 has %d rows", len(rows))
 	}
 }
 
@@ -255,7 +249,7 @@ func TestRefusalBuffer_isSafeForConcurrentUse(t *testing.T) {
 
 // A refusal is recorded, with the user's email address, even if its connection is deleted before the flush.
 func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
-	f := newFlow(t, command.Level6)
+	f := newFlow(t)
 	f.addAccount("sub-nobody", "Nobody@acme.example", nil)
 	_, err := f.signIn("nobody@acme.example")
 	f.assertRefusal(err, ReasonNotProvisioned)
@@ -263,16 +257,5 @@ func TestRefusalLog_survivesConnectionDeletion(t *testing.T) {
 	rows := f.flushAndListRefusals()
 	if len(rows) != 1 || rows[0].Reason != string(ReasonNotProvisioned) || rows[0].Email != "nobody@acme.example" {
 		t.Errorf("rows %+v", rows)
-	}
-}
-
-func TestRefusalLog_recordsLoopWithReleasedReasonDuringUpgrade(t *testing.T) {
-	for level, want := range map[uint64]Reason{levels.V0_41: ReasonSAMLUnsolicited, levels.V0_42: ReasonSAMLRelayState} {
-		f := newFlow(t, level)
-		f.service.recordRefusal(t.Context(), newRefusal(ReasonSAMLRelayState, nil), connection,
-			directory.SignIn{Method: directory.SignInProvider})
-		if rows := f.flushAndListRefusals(); len(rows) != 1 || rows[0].Reason != string(want) {
-			t.Errorf("level %d has the rows %+v, want %s", level, rows, want)
-		}
 	}
 }

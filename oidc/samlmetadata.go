@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/saml"
@@ -134,9 +133,6 @@ func (s *Service) refreshSAMLMetadata(
 	if err != nil || next.SAML.Equal(&c.SAML) {
 		return c, err
 	}
-	if err := s.checkNodesCanRead(ctx, found.Certificates); err != nil {
-		return nil, err
-	}
 	if err := s.storeSAMLSettings(ctx, next); err != nil {
 		return nil, err
 	}
@@ -145,15 +141,6 @@ func (s *Service) refreshSAMLMetadata(
 		return nil, refusal
 	}
 	return current, nil
-}
-
-// checkNodesCanRead rejects certificates that would stop all sign-ins on a node of the previous release.
-func (s *Service) checkNodesCanRead(ctx context.Context, certificates []string) error {
-	view, err := s.deps.Viewer.View(ctx, state.Local())
-	if err == nil && view.Level() < command.Level15 {
-		return saml.CheckSerialNumbers(certificates)
-	}
-	return err
 }
 
 var errOtherEntity = errors.New("the metadata has a different entity ID")

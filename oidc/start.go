@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
@@ -100,7 +99,7 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 		return Redirect{}, refusal.withConnection(connection.ID)
 	}
 	if redirect.CrossSite {
-		t.Session = cmp.Or(s.sessionToReplace(ctx, req.Cookies), req.session)
+		t.Session = cmp.Or(s.findSessionHash(req.Cookies), req.session)
 	}
 	name := s.transactionCookieName(t.State)
 	value, err := s.sealTransaction(name, t)
@@ -115,17 +114,16 @@ func (s *Service) buildSignInRedirect(ctx context.Context, req StartRequest) (Re
 func (s *Service) newTransaction(connection *directory.Connection, returnTo string) *transaction {
 	now := s.deps.Now()
 	return &transaction{
-		Format:            transactionFormat,
-		ID:                seal.NewID(),
-		Region:            s.deps.Identity.Region,
-		Connection:        connection.ID,
-		ConnectionVersion: connection.Version,
-		Trust:             connection.TrustFingerprint(),
-		Issuer:            connection.Issuer,
-		RedirectURI:       s.deps.Region.RedirectURI(connection),
-		ReturnTo:          SanitizeReturnURL(returnTo),
-		Started:           now.Unix(),
-		Expires:           now.Add(transactionLifetime).Unix(),
+		Format:      transactionFormat,
+		ID:          seal.NewID(),
+		Region:      s.deps.Identity.Region,
+		Connection:  connection.ID,
+		Trust:       connection.TrustFingerprint(),
+		Issuer:      connection.Issuer,
+		RedirectURI: s.deps.Region.RedirectURI(connection),
+		ReturnTo:    SanitizeReturnURL(returnTo),
+		Started:     now.Unix(),
+		Expires:     now.Add(transactionLifetime).Unix(),
 	}
 }
 
@@ -157,15 +155,6 @@ func (s *Service) buildOIDCRequest(
 		CrossSite: connection.ResponseMode == directory.ResponseFormPost,
 		MaxAge:    transactionLifetime,
 	}, nil
-}
-
-// sessionToReplace returns the value for transaction.Session. It is zero until the ledger supports lineages, because the
-// sign-in would otherwise end a session that earlier releases leave open.
-func (s *Service) sessionToReplace(ctx context.Context, cookies []*http.Cookie) directory.Hash {
-	if view, err := s.deps.Viewer.View(ctx, state.Local()); err == nil && view.Level() < command.Level11 {
-		return directory.Hash{}
-	}
-	return s.findSessionHash(cookies)
 }
 
 // resolveConnection returns the connection to sign in through. If the local view has no match, it tries a confirmed

@@ -11,7 +11,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/saml"
 	"domicile/oidc/match"
@@ -56,7 +55,7 @@ func (s *Service) SetTester(user directory.ResourceID) { s.test.tester = user }
 // retryWithNewIDs decides a held test sign-in again, assuming that the connection's client gets other IDs than the one before it.
 // The tester's session proves who they are, so the assumption is kept if it leads to their own user, and only then.
 func (t *testSignIn) retryWithNewIDs(view *state.View, connection *directory.Connection, id *identity, result *match.Result) {
-	if t == nil || result.Cause == 0 || view.Level() < levels.V0_42 {
+	if t == nil || result.Cause == 0 {
 		return
 	}
 	assumed := id.Identity

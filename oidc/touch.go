@@ -8,7 +8,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -72,14 +71,10 @@ func (s *Service) touchSession(session *directory.Session, now directory.Time) {
 // partitioned, the activity stays buffered. If a write fails, its entries are buffered again. Duplicates are harmless,
 // because the ledger keeps only the latest use.
 func (s *Service) flushSessionActivity(ctx context.Context) {
-	view, err := s.deps.Viewer.View(ctx, state.Local())
-	if err != nil {
+	if _, err := s.deps.Viewer.View(ctx, state.Local()); err != nil {
 		return
 	}
 	for _, batch := range s.touches.drain() {
-		if view.Level() < levels.V0_2 {
-			continue // recording session activity requires ledger level 2
-		}
 		if err := s.writeSessionActivity(ctx, &batch); err != nil {
 			s.deps.Logger.WarnContext(ctx, "failed to record session activity; will retry", slog.Any("error", err))
 			for _, use := range batch.Uses {

@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -23,7 +22,7 @@ const minute = directory.Time(60_000_000)
 
 // A session lasts for the organization's session lifetime, unless the IdP's session_expiry claim is earlier.
 func TestSession_usesEarliestExpiry(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	if session := f.mustSignIn("alice@acme.example"); session.Idle != 0 ||
 		session.Expires-session.Created != directory.DefaultSessionLifetime {
@@ -55,7 +54,7 @@ func TestSession_usesEarliestExpiry(t *testing.T) {
 // An active session stays open, and an idle one expires. Activity is written in batches, not on every request.
 func TestSession_expiresWhenIdle(t *testing.T) {
 	for _, idle := range []directory.Time{minute, 20 * minute} {
-		f := newFlow(t, levels.V0_2)
+		f := newFlow(t)
 		f.addAlice(nil)
 		f.setSignInPolicy(directory.SignInPolicy{SessionIdle: idle})
 		result, err := f.signIn("alice@acme.example")
@@ -94,7 +93,7 @@ func TestSession_expiresWhenIdle(t *testing.T) {
 
 // A partitioned node keeps session activity buffered and writes it after reconnecting.
 func TestSessionActivity_survivesPartition(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	result, err := f.signIn("alice@acme.example")
 	if err != nil {
@@ -118,7 +117,7 @@ func TestSessionActivity_survivesPartition(t *testing.T) {
 
 // Activity that could not be written during a leader election is written by the next flush.
 func TestSessionActivity_isWrittenAfterElection(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	result, err := f.signIn("alice@acme.example")
 	if err != nil {
@@ -159,7 +158,7 @@ func TestActivityBuffer_limitsCapacityAndBatchSize(t *testing.T) {
 }
 
 func TestSessions_usersManageOnlyTheirOwn(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	f.addAccount("sub-bob", "bob@acme.example", nil)
 	f.addUser(directory.SourceSCIM, "bob@acme.example", "", true, "bob@acme.example")

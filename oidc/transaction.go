@@ -26,25 +26,22 @@ const (
 // To keep the cookie format compatible between releases, Fresh is the only optional OpenID Connect parameter that is
 // stored. The other parameters can be derived from the connection, which must not change during the sign-in.
 type transaction struct {
-	Format            int                    `json:"v"`
-	ID                string                 `json:"id"`
-	Region            string                 `json:"region"`
-	Connection        directory.ConnectionID `json:"conn"`
-	ConnectionVersion uint64                 `json:"rev"`
-	// Trust is the connection's TrustFingerprint. It is empty if the sign-in started on a node running the first
-	// release.
-	Trust       string `json:"trust,omitempty"`
-	Issuer      string `json:"iss"`
-	State       string `json:"state"`
-	Nonce       string `json:"nonce"`
-	Verifier    string `json:"pkce"`
-	RedirectURI string `json:"uri"`
-	ReturnTo    string `json:"to"`
-	Fresh       bool   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
-	MaxAge      int64  `json:"age,omitempty"`   // maximum age of a SAML authentication, in seconds
-	Retries     int    `json:"n,omitempty"`     // automatic retries that led to this SAML sign-in
-	Started     int64  `json:"iat"`             // Started and Expires are Unix times in seconds
-	Expires     int64  `json:"exp"`
+	Format      int                    `json:"v"`
+	ID          string                 `json:"id"`
+	Region      string                 `json:"region"`
+	Connection  directory.ConnectionID `json:"conn"`
+	Trust       string                 `json:"trust"` // the connection's TrustFingerprint
+	Issuer      string                 `json:"iss"`
+	State       string                 `json:"state"`
+	Nonce       string                 `json:"nonce"`
+	Verifier    string                 `json:"pkce"`
+	RedirectURI string                 `json:"uri"`
+	ReturnTo    string                 `json:"to"`
+	Fresh       bool                   `json:"fresh,omitempty"` // the IdP was asked to reauthenticate the user
+	MaxAge      int64                  `json:"age,omitempty"`   // maximum age of a SAML authentication, in seconds
+	Retries     int                    `json:"n,omitempty"`     // automatic retries that led to this SAML sign-in
+	Started     int64                  `json:"iat"`             // Started and Expires are Unix times in seconds
+	Expires     int64                  `json:"exp"`
 	// Session is the hash of the browser's session cookie at the start. It is stored only if the identity provider responds
 	// with a form post, because browsers omit the session cookie from such a request.
 	Session directory.Hash `json:"session,omitzero"`
@@ -60,14 +57,6 @@ func (t *transaction) isExpired(now time.Time) bool { return now.Unix() >= t.Exp
 // registeredRedirectURI returns the redirect URI to name to the identity provider. The response must still arrive at t.RedirectURI.
 func (t *transaction) registeredRedirectURI(c *directory.Connection) string {
 	return cmp.Or(c.Legacy.RedirectURI, t.RedirectURI)
-}
-
-// matchesConnection reports whether the relevant connection settings are unchanged since the sign-in started.
-func (t *transaction) matchesConnection(connection *directory.Connection) bool {
-	if t.Trust == "" {
-		return connection.Version == t.ConnectionVersion
-	}
-	return connection.TrustFingerprint() == t.Trust
 }
 
 const transactionPrefix = "domicile_tx_"

@@ -1,13 +1,11 @@
 package oidc
 
 import (
-	"encoding/json"
 	"slices"
 	"testing"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/oidc/oidctest"
 )
@@ -35,7 +33,7 @@ func TestFlow_detectsConnectionChangeBeforeCallback(t *testing.T) {
 		"connection disabled": {func(put *command.PutConnection) { put.Enabled = false }, ReasonConnectionChanged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, levels.V0_2)
+			f := newFlow(t)
 			f.addAlice(nil)
 			_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 			put := f.currentConnectionCommand()
@@ -80,7 +78,7 @@ func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFlow(t, levels.V0_2)
+			f := newFlow(t)
 			f.addAlice(nil)
 			remaining := test.times
 			f.SetBeforeApplyHook(func(c command.Command) error {
@@ -106,54 +104,10 @@ func TestFlow_detectsConnectionChangeWhileOpeningSession(t *testing.T) {
 	}
 }
 
-// A sign-in that started on a node running the first release has no trust fingerprint, so the connection's version is
-// compared instead.
-func TestTransaction_usesVersionIfFingerprintIsMissing(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
-	f.addAlice(nil)
-	stripFingerprint := func(callback *Callback) {
-		t.Helper()
-		cookie := callback.Cookies[0]
-		tx, err := f.service.openTransaction(cookie.Name, cookie.Value)
-		if err != nil {
-			t.Fatal(err)
-		}
-		tx.Trust = ""
-		if text, _ := json.Marshal(tx); slices.Contains(jsonKeys(t, text), "trust") {
-			t.Fatalf("%s", text)
-		}
-		if cookie.Value, err = f.service.sealTransaction(cookie.Name, tx); err != nil {
-			t.Fatal(err)
-		}
-	}
-	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
-	stripFingerprint(&callback)
-	if _, err := f.service.FinishSignIn(t.Context(), callback); err != nil {
-		t.Error(err)
-	}
-	_, callback = f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
-	stripFingerprint(&callback)
-	f.putConnection(flowSecret, "")
-	_, err := f.service.FinishSignIn(t.Context(), callback)
-	f.assertRefusal(err, ReasonConnectionChanged)
-}
-
-func jsonKeys(t *testing.T, object []byte) (names []string) {
-	t.Helper()
-	var members map[string]any
-	if err := json.Unmarshal(object, &members); err != nil {
-		t.Fatal(err)
-	}
-	for name := range members {
-		names = append(names, name)
-	}
-	return names
-}
-
 // Each sign-in gets one code exchange, whether or not the exchange succeeds. A sign-in can be retried if it failed
 // before the code was sent.
 func TestFlow_exchangesCodeOnlyOnce(t *testing.T) {
-	f := newFlow(t, levels.V0_2)
+	f := newFlow(t)
 	f.addAlice(nil)
 	_, callback := f.runUntilCallback(StartRequest{Connection: connection}, "alice@acme.example")
 	f.SetUnavailable(true)

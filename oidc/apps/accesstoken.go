@@ -20,7 +20,7 @@ type accessToken struct {
 	Machine     directory.MachineClientID `json:"m,omitempty"`
 	API         directory.APIID           `json:"api,omitempty"` // empty for an opaque token
 	Scopes      []string                  `json:"p"`
-	Issued      directory.Time            `json:"iat"` // 0 in tokens from v0.11 and earlier
+	Issued      directory.Time            `json:"iat"`
 	Expires     directory.Time            `json:"exp"`
 	// seq of the command that consumed the authorization code (see directory.TokenCutoff), or that created the machine client
 	Seq uint64 `json:"q"`

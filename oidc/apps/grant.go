@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"domicile/authserver"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
@@ -49,9 +48,6 @@ func parseGrant(view *state.View, a *directory.Application, scope string, resour
 	case !identifiesUser(g.Scopes) && len(named) == 0:
 		return g, authserver.NewError(authserver.CodeInvalidScope,
 			"scope must contain \"openid\", unless resource names an API that this application may call")
-	case !identifiesUser(g.Scopes) && view.Level() < command.Level19: // An earlier release would not enforce the grant's limits.
-		return g, authserver.NewError(authserver.CodeUnavailable,
-			"this region is being upgraded; until every node runs the new release, scope must contain \"openid\"")
 	case g.Bound && len(named) > maxBoundAPIs:
 		return g, authserver.NewError(authserver.CodeInvalidTarget, "a sign-in can name at most %d APIs", maxBoundAPIs)
 	case len(named) > 0:

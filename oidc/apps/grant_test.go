@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"domicile/authserver"
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/oidc/apps"
 )
@@ -70,18 +69,6 @@ func TestGrant_withoutOpenIDNeedsCallableAPI(t *testing.T) {
 	h.updateAPI(reports, func(a *directory.APIFields) { a.DefaultFor = []directory.ApplicationID{billing} })
 	if got := h.audienceOf(h.obtainTokensWith(cookie, "scope", "export")); got != reportsURI+" export" {
 		t.Errorf("with a default API, the token is for %q", got)
-	}
-}
-
-func TestGrant_withoutOpenIDWaitsForEveryNode(t *testing.T) {
-	h := newHarnessAtLevel(t, command.Level18)
-	h.MustApply("", &command.PutAPI{
-		ID: invoices, Identifier: invoicesURI, SecretHash: directory.Hash{1},
-		APIFields: directory.APIFields{Name: "Invoices", Applications: []directory.ApplicationID{billing}},
-	})
-	_, err := h.Authorize(t.Context(), h.signIn(rosa, time.Time{}), authorizeParams("scope", "", "resource", invoicesURI))
-	if err == nil || h.describeResult(apps.Tokens{}, err) != "temporarily_unavailable" {
-		t.Errorf("error %v, want temporarily_unavailable", err)
 	}
 }
 

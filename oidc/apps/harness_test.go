@@ -51,10 +51,8 @@ type harness struct {
 
 func testIdentity() state.Identity { return state.Identity{Region: "eu", Cluster: "cluster-1"} }
 
-func newHarness(t testing.TB) *harness { return newHarnessAtLevel(t, levels.Max) }
-
-func newHarnessAtLevel(t testing.TB, level uint64) *harness {
-	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), level), ring: seal.GenerateKeyring()}
+func newHarness(t testing.TB) *harness {
+	h := &harness{t: t, Ledger: fsmtest.New(t, testIdentity(), levels.Max), ring: seal.GenerateKeyring()}
 	h.Service = h.newNode(h.ring)
 	h.MustApply(acme, &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example"}, RootEmail: "root@acme.example",

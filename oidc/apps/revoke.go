@@ -50,8 +50,6 @@ func (s *Service) Revoke(ctx context.Context, r authserver.Request) (err error) 
 		_, err := s.proposeAsApplication(ctx, application, principal.Session,
 			&command.CloseSession{Hash: principal.Session.Hash})
 		return err
-	case seq == 0 && !principal.Session.AreTokensRevoked(application.ID, 0):
-		seq = view.Seq() // an access token from v0.11 or earlier has no seq, so revoke all of the application's tokens
 	}
 	return s.revokeTokensUpTo(ctx, application, principal.Session, seq)
 }

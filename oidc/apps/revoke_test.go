@@ -109,18 +109,6 @@ func TestRevoke_endsSessionOfTokenFromAfterBackup(t *testing.T) {
 	h.assertRevoked(t, billing, tokens)
 }
 
-func TestRevoke_accessTokenWithoutSeqRevokesRefreshToken(t *testing.T) {
-	h := newRefreshHarness(t)
-	cookie := h.signIn(rosa, time.Time{})
-	tokens := h.obtainTokens(cookie)
-	old := h.forgeToken("application access token", "", cookie, `"a":"billing"`)
-	h.mustRevoke(billing, old)
-	h.assertRevoked(t, billing, tokens)
-	later := h.obtainTokens(cookie)
-	h.mustRevoke(billing, old)
-	h.assertValid(t, billing, later)
-}
-
 func TestRevoke_tokenCannotSetReferenceID(t *testing.T) {
 	h := newRefreshHarness(t)
 	token := h.obtainTokens(h.signIn(rosa, time.Time{})).Access
@@ -150,15 +138,4 @@ func TestToken_reusedCodeRevokesItsTokens(t *testing.T) {
 		h.assertRevoked(t, billing, tokens)
 		h.assertValid(t, billing, later)
 	}
-}
-
-// During an upgrade, the response must not wait for the level that revocation needs.
-func TestToken_rejectsReusedCodeBelowLevel11(t *testing.T) {
-	h := newHarnessAtLevel(t, command.Level10)
-	code := h.mustAuthorize(h.signIn(rosa, time.Time{}))
-	if _, err := h.IssueTokens(t.Context(), codeGrantRequest(code)); err != nil {
-		t.Fatal(err)
-	}
-	_, err := h.IssueTokens(t.Context(), codeGrantRequest(code))
-	assertOAuthError(t, err, authserver.CodeInvalidGrant, false)
 }

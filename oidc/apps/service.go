@@ -109,13 +109,6 @@ func New(deps Deps) *Service {
 
 func (s *Service) now() directory.Time { return directory.Time(s.Now().UnixMicro()) }
 
-// IsUpgrading reports whether the region may still have nodes running v0.2. Those nodes can read a pending
-// authorization request only from a cookie.
-func (s *Service) IsUpgrading(ctx context.Context) bool {
-	view, err := s.Viewer.View(ctx, state.Local())
-	return err == nil && view.Level() < command.Level3
-}
-
 // timeFromNow returns the current time plus d.
 func (s *Service) timeFromNow(d time.Duration) directory.Time {
 	return s.now() + directory.Time(d.Microseconds())

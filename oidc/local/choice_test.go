@@ -11,7 +11,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
 )
 
 // newChoiceHarness returns a harness in which globex has invited both of acme's users later.
@@ -266,23 +265,6 @@ func TestChoice_isSkippedWithOneOrganization(t *testing.T) {
 	h.MustApply(globex, &command.DeleteUser{ID: guestAddress})
 	wantSession(cookie, code)
 	wantSession(h.requestCode(guestAddress))
-}
-
-func TestChoice_isNotOfferedDuringUpgrade(t *testing.T) {
-	h := newChoiceHarness(t)
-	h.Ledger = fsmtest.New(t, testIdentity(), command.Level10)
-	h.Stop(time.Now())
-	h.addInvitingOrganization("newer")
-	h.Advance(time.Minute)
-	latest := h.addInvitingOrganization("latest")
-	h.Service = h.newService("eu", origin+"/login")
-	cookie, code := h.requestCode(guestAddress)
-	browser := newBrowser(cookie)
-	browser.Session = "an earlier session's cookie"
-	result, err := h.SignInWithCode(t.Context(), browser, code)
-	if err != nil || h.sessionForSignIn(&result).Organization != latest {
-		t.Errorf("got %+v, %v; want a session in %s", result, err, latest)
-	}
 }
 
 func TestChoice_limitsListButNotChoice(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"crypto/subtle"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
@@ -95,8 +94,7 @@ func (s *Service) requestEmailCode(ctx context.Context, req EmailCodeRequest) (C
 		memberships := findMemberships(view, email, s.now())
 		if i := slices.IndexFunc(memberships, func(m membership) bool { return !m.requiresSSO() }); i >= 0 {
 			o, ok = memberships[i].orgState, true
-			// Nodes of earlier releases have no page for the choice, so it is offered only after the upgrade.
-			c.AnyOrganization = len(withoutExpired(memberships)) > 1 && view.Level() >= command.Level11
+			c.AnyOrganization = len(withoutExpired(memberships)) > 1
 		}
 	}
 	if !ok {

@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
 
@@ -55,9 +54,9 @@ func (s *Service) openSession(
 	if user == "" {
 		user = directory.ResourceID(seal.NewID())
 	}
-	previous, refusal := s.previousSession(ctx, browser)
-	if refusal != nil {
-		return nil, refusal
+	var previous directory.Hash
+	if browser.Session != "" {
+		previous = seal.HashToken(browser.Session)
 	}
 	token, hash := seal.MintToken(s.deps.SessionPrefix)
 	session := directory.SessionID(seal.NewID())
@@ -88,20 +87,4 @@ func (s *Service) openSession(
 		Token: token, Session: session, MaxAge: time.Duration(lifetime) * time.Microsecond,
 		Organization: acct.organization.ID, BreakGlass: acct.kind == directory.AccountBreakGlass,
 	}, nil
-}
-
-// previousSession returns the value for command.OpenLocalSession.Previous. It is zero while the ledger's level does not
-// support the field, so that users can sign in during an upgrade.
-func (s *Service) previousSession(ctx context.Context, browser *Browser) (directory.Hash, *Refusal) {
-	if browser.Session == "" {
-		return directory.Hash{}, nil
-	}
-	view, err := s.deps.Viewer.View(ctx, state.Local())
-	if err != nil {
-		return directory.Hash{}, newRefusal(ReasonUnavailable, err)
-	}
-	if view.Level() < command.Level11 {
-		return directory.Hash{}, nil
-	}
-	return seal.HashToken(browser.Session), nil
 }

@@ -5,12 +5,10 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 func TestDecide_findsAnImportedLinkByTheSecondID(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: levels.Max})
 	l.addUser(directory.SourceJIT, "ann", "", true, "ann@acme.example")
 	l.mustApply(&command.PutLink{Connection: connection, Subject: "object", User: "ann"})
 	decide := func(oid, address string) Result {

@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -25,7 +26,7 @@ const (
 
 func newLedger(tb testing.TB) *ledger {
 	tb.Helper()
-	l := &ledger{tb: tb, Ledger: fsmtest.New(tb, state.Identity{Region: "eu", Cluster: "cluster-1"}, 1)}
+	l := &ledger{tb: tb, Ledger: fsmtest.New(tb, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max)}
 	l.mustApply(&command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 		Slug: "acme", Name: "Acme", Domains: []string{"acme.example", "acme.test"}, RootEmail: "root@acme.example",
 		Profile: directory.ProfileInterop,

@@ -5,7 +5,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 func TestDecide_appliesTheRulesInOrder(t *testing.T) {
@@ -29,7 +28,6 @@ func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 	l.addUser(scim, "shared-2", "", true, "shared@acme.example")
 	l.addUser(invited, "guest@acme.example", "", true, "guest@acme.example")
 	l.addUser(invited, "guest@elsewhere.example", "", true, "guest@elsewhere.example")
-	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
 	l.addUser(directory.SourceJIT, "newcomer", "", true, "newcomer@acme.example")
 	l.addUser(scim, "abroad", "", true, "abroad@elsewhere.example")
 	l.addUser(scim, "gone", "GONE", false, "gone@acme.example")
@@ -128,12 +126,6 @@ func TestDecide_appliesTheRulesInOrder(t *testing.T) {
 // to another IdP.
 func TestDecide_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: levels.V0_2})
-	l.mustApply(&command.PutConnection{
-		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true,
-		Domains:            []string{"acme.test", "unproved.example"},
-		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-	})
 	scim, invited := directory.SourceSCIM, directory.SourceInvited
 	l.addUser(scim, "boss@acme.example", "EXT", true, "boss@acme.example")
 	l.addUser(scim, "ida@acme.test", "", true, "ida@acme.test")
@@ -143,6 +135,11 @@ func TestDecide_trustsConnectionOnlyForItsDomains(t *testing.T) {
 	l.addUser(invited, "guest@acme.test", "", true, "guest@acme.test")
 	l.addUser(invited, "moved@acme.test", "", true, "moved@acme.test")
 	l.openSession("moved@acme.test", "sub-moved")
+	l.mustApply(&command.PutConnection{
+		ID: "subsidiary", Issuer: "https://sub.example", ClientID: "client", Enabled: true,
+		Domains:            []string{"acme.test", "unproved.example"},
+		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+	})
 	o, _ := l.FSM.View().Organization(acme)
 
 	verified := func(address string) Identity { return Identity{Emails: []string{address}, EmailVerified: true} }

@@ -13,7 +13,6 @@ import (
 
 func newCurrentLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply(&command.RaiseLevel{Level: levels.Max})
 	return l
 }
 

@@ -57,7 +57,6 @@ func TestCheckSwitch_expectsTheTestersDomainForEveryone(t *testing.T) {
 func BenchmarkLargeOrganization(b *testing.B) {
 	const users = 100_000
 	l := newLedger(b)
-	l.MustApply("", &command.RaiseLevel{Level: command.Level15})
 	for i := range users + directory.MaxDeletedUsers {
 		address, id := fmt.Sprintf("user%d@acme.example", i), fmt.Sprintf("%020d", i)
 		if l.addUser(directory.SourceJIT, address, id, true, address); i >= users {

@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // This file says what a sign-in stores, once the rules have found its user.
@@ -32,7 +31,7 @@ func (m *matcher) describeSignIn(rule directory.Rule, v *verdict) Result {
 		previous = link.Account
 		result.Linked, result.Evidence, update.Evidence = true, link.Evidence, link.Evidence
 		// SCIM now vouches for the account, so it may later replace it. Only an owner's word counts for more.
-		if rule == directory.RuleDirectory && link.Evidence != directory.EvidenceOwner && m.view.Level() >= levels.V0_42 {
+		if rule == directory.RuleDirectory && link.Evidence != directory.EvidenceOwner {
 			result.Evidence, update.Evidence = v.evidence, v.evidence
 		}
 		if m.improvesOn(link) {

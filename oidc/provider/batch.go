@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-// This file has the commands that cover many issuers at once. They need level 17.
+// This file has the commands that cover many issuers at once.
 
 const (
 	// touchInterval is how long the fetch times of unchanged documents are collected.
@@ -61,9 +61,6 @@ func (s *ledgerStore) touchUnchanged(ctx context.Context) {
 
 // dropUnused deletes the documents of the issuers that no connection uses, if there are many of them.
 func (s *ledgerStore) dropUnused(ctx context.Context, view *state.View) error {
-	if view.Level() < command.Level17 {
-		return nil // the ledger evicts them itself
-	}
 	var unused []string
 	longest := 0
 	for p := range view.Providers() {

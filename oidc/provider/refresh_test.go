@@ -16,6 +16,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/test/fakeclock"
 )
@@ -38,9 +39,9 @@ type fleet struct {
 
 func fleetIssuer(i int) string { return fmt.Sprint("http://127.0.0.1/", i) }
 
-func newFleet(t *testing.T, level uint64, size int) *fleet {
+func newFleet(t *testing.T, size int) *fleet {
 	f := &fleet{
-		Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, level), t: t, size: size,
+		Ledger: fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max), t: t, size: size,
 		keyID: "first", hangs: func(int) bool { return false }, keysFetched: make([]time.Time, size),
 	}
 	const perOrganization = 20
@@ -149,9 +150,9 @@ func (f *fleet) assertKnowsKey(node *Client, want string) {
 }
 
 // testRefreshOfUnchangedProviders checks the cost of a refresh, and that its fetch times reach a node that starts later.
-func testRefreshOfUnchangedProviders(t *testing.T, level uint64, size, maxCommands int) {
+func testRefreshOfUnchangedProviders(t *testing.T, size, maxCommands int) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, level, size)
+		f := newFleet(t, size)
 		f.mustRefresh()
 		time.Sleep(metadataRefreshAge)
 		start := time.Now()
@@ -178,17 +179,13 @@ func testRefreshOfUnchangedProviders(t *testing.T, level uint64, size, maxComman
 }
 
 func TestRefresh_writesFetchTimesInBatches(t *testing.T) {
-	testRefreshOfUnchangedProviders(t, command.Level17, 200, 4)
-}
-
-func TestRefresh_writesEachFetchTimeBelowLevel17(t *testing.T) {
-	testRefreshOfUnchangedProviders(t, command.Level16, 200, 400)
+	testRefreshOfUnchangedProviders(t, 200, 4)
 }
 
 // testRefreshDuringOutage checks that a withdrawn key is dropped in time, although nearly all other identity providers hang.
 func testRefreshDuringOutage(t *testing.T, size int) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, command.Level17, size)
+		f := newFleet(t, size)
 		f.mustRefresh()
 		follower := f.startNode()
 		f.keyOn(follower, size-1)
@@ -217,7 +214,7 @@ func TestRefresh_isNotDelayedByHangingProviders(t *testing.T) { testRefreshDurin
 
 func TestRefresh_storesEveryRotatedKey(t *testing.T) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, command.Level17, 200)
+		f := newFleet(t, 200)
 		f.mustRefresh()
 		follower := f.startNode()
 		f.assertKnowsKey(follower, "first")
@@ -235,7 +232,7 @@ func TestRefresh_storesEveryRotatedKey(t *testing.T) {
 
 func TestRefresh_repeatsFailedWritesWithoutFetching(t *testing.T) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, command.Level17, 3)
+		f := newFleet(t, 3)
 		f.SetBeforeApplyHook(func(command.Command) error { return context.DeadlineExceeded })
 		f.mustRefresh()
 		f.SetBeforeApplyHook(nil)
@@ -248,7 +245,7 @@ func TestRefresh_repeatsFailedWritesWithoutFetching(t *testing.T) {
 
 func TestRefresh_dropsUnusedIssuersOnceThereAreMany(t *testing.T) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, command.Level17, 3)
+		f := newFleet(t, 3)
 		for _, step := range []struct{ unused, want int }{{10, 13}, {maxUnusedProviders, 3}} {
 			f.MustApplyMany("", step.unused, func(i int) command.Payload {
 				return &command.PutProvider{Issuer: fmt.Sprint(step, i), Document: directory.ProviderKeys, Text: "k", Fetched: 1}
@@ -263,7 +260,7 @@ func TestRefresh_dropsUnusedIssuersOnceThereAreMany(t *testing.T) {
 
 func TestRun_limitsCacheByNumberOfConnections(t *testing.T) {
 	fakeclock.Test(t, func(t *testing.T) {
-		f := newFleet(t, command.Level17, 3)
+		f := newFleet(t, 3)
 		var providers []*Provider
 		for i := range 3 + spareProviders + 1 {
 			providers = append(providers, f.leader.Provider(fleetIssuer(i)))

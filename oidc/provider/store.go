@@ -5,12 +5,10 @@ import (
 	"log/slog"
 	"net/url"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -18,7 +16,6 @@ const (
 	storeConcurrency     = 8                // number of documents written concurrently, so that they can share log entries
 	storeTimeout         = 10 * time.Second // timeout for one command; long enough to wait for a leader election
 	storeAttempts        = 3                // maximum number of write attempts if other nodes write concurrently
-	fullRetryInterval    = 15 * time.Minute // how long no issuer is added after the ledger had no room for one
 	maxLoggedConnections = 10               // maximum number of connection IDs in one log line
 
 	actor = "oidc" // recorded as the actor in this package's ledger commands
@@ -31,11 +28,9 @@ type ledgerStore struct {
 	viewer   state.Viewer
 	logger   *slog.Logger
 	metrics  *Metrics
-	now      func() time.Time
 
 	changed   documentQueue // documents that need a command each
 	unchanged documentQueue // documents whose fetch times are written in batches
-	fullUntil atomic.Int64  // see fullRetryInterval; in Unix microseconds
 }
 
 // documentKey identifies a document in the ledger.
@@ -49,7 +44,7 @@ func (d rawDocument) ledgerTTL() directory.Time  { return directory.Time(d.ttl /
 
 func newLedgerStore(deps *Deps) *ledgerStore {
 	return &ledgerStore{
-		proposer: deps.Proposer, viewer: deps.Viewer, logger: deps.Logger, metrics: deps.Metrics, now: deps.Now,
+		proposer: deps.Proposer, viewer: deps.Viewer, logger: deps.Logger, metrics: deps.Metrics,
 		changed: documentQueue{added: make(chan struct{}, 1)},
 	}
 }
@@ -95,7 +90,7 @@ func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocum
 	view, err := s.viewer.View(ctx, state.Local())
 	switch {
 	case err != nil || !needsWrite(view, key, doc):
-	case view.Level() >= command.Level17 && doc.text == findStoredDocument(view, key).Text:
+	case doc.text == findStoredDocument(view, key).Text:
 		s.unchanged.add(key, doc)
 	default:
 		s.changed.add(key, doc)
@@ -105,7 +100,7 @@ func (s *ledgerStore) enqueue(ctx context.Context, key documentKey, doc rawDocum
 // needsWrite reports whether the ledger's copy of a document is out of date, and the document is small enough to replace it.
 func needsWrite(view *state.View, key documentKey, doc rawDocument) bool {
 	stored := findStoredDocument(view, key)
-	if view.Level() < levels.V0_2 || len(doc.text) > directory.MaxProviderDocument || doc.ledgerTime() <= stored.Fetched {
+	if len(doc.text) > directory.MaxProviderDocument || doc.ledgerTime() <= stored.Fetched {
 		return false
 	}
 	return doc.text != stored.Text || key.document.ShouldUpdateFetchTime(&stored, doc.ledgerTime())
@@ -169,15 +164,10 @@ func (s *ledgerStore) put(ctx context.Context, key documentKey, doc rawDocument)
 		if view, err = s.viewer.View(ctx, freshness); err != nil {
 			return err
 		}
-		// Below level 17, a full ledger searches all issuers for unused ones before it rejects a new one.
-		isFull := !view.HasRoomForProvider(key.issuer) && s.now().UnixMicro() < s.fullUntil.Load()
-		if isFull || !needsWrite(view, key, doc) {
+		if !view.HasRoomForProvider(key.issuer) || !needsWrite(view, key, doc) {
 			return nil
 		}
 		err = s.propose(ctx, newPutCommand(view, key, doc))
-		if directory.KindOf(err) == directory.KindTooLarge {
-			s.fullUntil.Store(s.now().Add(fullRetryInterval).UnixMicro())
-		}
 		if directory.KindOf(err) != directory.KindStale {
 			return err
 		}

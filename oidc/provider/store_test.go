@@ -17,9 +17,7 @@ import (
 
 func newLedger(t *testing.T) *fsmtest.Ledger {
 	t.Helper()
-	ledger := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, 1)
-	ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_2})
-	return ledger
+	return fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max)
 }
 
 // newClient returns a Client that simulates one node. It stores its documents in the given ledger.
@@ -55,7 +53,6 @@ func TestLedgerStore_writesNewestQueuedCopy(t *testing.T) {
 func TestLedgerStore_touchesOnlyTheCopyThatWasFetched(t *testing.T) {
 	for want, otherFetched := range map[string]time.Duration{"ours": -time.Second, "theirs": time.Second} {
 		ledger := newLedger(t)
-		ledger.MustApply("", &command.RaiseLevel{Level: command.Level17})
 		one, two := newClient(ledger), newClient(ledger)
 		key, at := documentKey{"issuer", directory.ProviderKeys}, ledger.Now().Add(-time.Minute).Truncate(time.Second)
 		one.store.enqueue(t.Context(), key, rawDocument{"ours", at.Add(-time.Hour), 0})

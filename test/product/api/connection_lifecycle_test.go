@@ -447,12 +447,15 @@ func TestRestore_bringsBackConnectionWithoutSuccessor(t *testing.T) {
 		o := newLifecycleOrg(t, level)
 		o.Connect(acmeDomain)
 		a, other := o.Connection.ID, o.add(o.oidcClient("other"), `"domains":["other.example"]`)
-		backup := o.backUp()
-		user := o.MustSignIn()
+		backup, user := o.backUp(), ""
+		if level == levels.Max {
+			user = o.MustSignIn()
+		}
 		o.add(o.oidcClient("newer"), `"domains":["newer.example"]`)
 		o.remove(a)
+		o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 		o.wantRoute(o.restore(api.Recovery{Backup: backup}), other, a) // the domain had only fallen back to the other connection
-		if got := o.MustSignIn(); got != user {
+		if got := o.MustSignIn(); user != "" && got != user {
 			t.Errorf("signed in as %s, want %s", got, user)
 		}
 		if level >= command.Level15 { // a restored connection is not its own successor

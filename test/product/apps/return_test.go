@@ -9,8 +9,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/oidc"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
@@ -243,26 +241,6 @@ func TestReturnToApp_keepsPromptAfterTransactionExpires(t *testing.T) {
 	checkRecentAuthTime(env, end.Query().Get("code"))
 }
 
-// During an upgrade from v0.2, the application's request is stored in a cookie, because v0.2 nodes expect it there.
-func TestReturnToApp_worksDuringUpgrade(t *testing.T) {
-	env := regiontest.NewAppEnvFrom(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_2), false))
-	b := env.NewBrowser()
-	returnTo := env.StartPendingRequest(b, "prompt", "login")
-	if _, name, _ := strings.Cut(returnTo, "resume="); len(name) > 16 ||
-		len(env.CookiesMatching(b, "domicile_request_"+name)) != 1 {
-		t.Errorf("return URL = %s, cookies = %v", returnTo, env.CookiesMatching(b, ""))
-	}
-	authURL := env.StartSignInWithReturnURL(b, returnTo)
-	if authURL.Query().Get("prompt") != "login" {
-		t.Errorf("prompt=login was lost: %s", authURL)
-	}
-	back := env.Get(b, env.AuthenticateAtIdP(b, authURL.String(), regiontest.AppUserEmail))
-	if back.Header.Get("Location") != returnTo {
-		t.Errorf("the sign-in redirects to %q", back.Header.Get("Location"))
-	}
-	wantAppCallback(env, followToExternalURL(env, b, back), "the state")
-}
-
 // After a recoverable failure, the sign-in is retried once automatically. The user gets a session without seeing an
 // error page or having to click anything.
 func TestSignIn_retriesSilently(t *testing.T) {
@@ -463,20 +441,8 @@ func TestSignIn_acceptsPastedEmailAddresses(t *testing.T) {
 	if page.Status != http.StatusNotFound || !strings.Contains(page.Body, `value="al&#34;ice@acne.example"`) {
 		t.Errorf("the address is lost: %d\n%s", page.Status, page.Body)
 	}
-	page = e.Do(e.NewBrowser(), http.MethodPost, "/login/start", url.Values{
-		"email": {"alice@acme.example"}, "region": {"eu"}, "return_to": {"/secret"},
-	})
-	if got := page.Header.Get("Location"); got != "https://eu.example.com/login?login_hint=alice%40acme.example" {
-		t.Errorf("the redirect to the other region is %q", got)
-	}
 	if page := e.Get(e.NewBrowser(), "/login?login_hint=alice%40acme.example"); !strings.Contains(page.Body,
 		`value="alice@acme.example"`) {
 		t.Errorf("the login hint from another region is lost:\n%s", page.Body)
-	}
-	for _, id := range []string{"nowhere", "https://evil.example"} {
-		if a := e.Do(e.NewBrowser(), http.MethodPost, "/login/start",
-			url.Values{"region": {id}}); a.Header.Get("Location") != "/login" {
-			t.Errorf("%s: to %q", id, a.Header.Get("Location"))
-		}
 	}
 }

@@ -335,8 +335,10 @@ func TestRegionSwitch_restartsSignInThroughApplication(t *testing.T) {
 	env := regiontest.NewAppEnv(t, false)
 	b := env.NewBrowser()
 	choose := func(returnTo string) string {
-		location, _ := env.StartSignIn(b, url.Values{"region": {"eu"}, "email": {"rosa@eu.example"}, "return_to": {returnTo}})
-		return location
+		_, page := env.StartSignIn(b, url.Values{"email": {"rosa@eu.example"}, "return_to": {returnTo}})
+		_, link, _ := strings.Cut(page.Body, `<a class="region" href="`)
+		link, _, _ = strings.Cut(link, `"`)
+		return link
 	}
 	returnTo := env.StartPendingRequest(b, "login_hint", "rosa@eu.example")
 	if location := choose(returnTo); !strings.HasPrefix(location, "https://eu.example.com/login?") {

@@ -11,7 +11,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
 	"domicile/test/product/regiontest"
@@ -29,8 +28,8 @@ type appClient struct {
 
 // newLineageEnv returns an AppEnv with two applications that use refresh tokens and back-channel logout. "wiki" is a public
 // client. No leader runs in these tests, so logouts stay in the outbox.
-func newLineageEnv(e *regiontest.Env) *regiontest.AppEnv {
-	env := regiontest.NewAppEnvFrom(e)
+func newLineageEnv(t *testing.T, dev bool) *regiontest.AppEnv {
+	env := regiontest.NewAppEnv(t, dev)
 	shop, _ := env.Ledger.FSM.View().Application("shop")
 	fields := shop.ApplicationFields
 	fields.RefreshTokens, fields.BackChannelURI = true, env.Server.URL+"/application-logout"
@@ -86,7 +85,7 @@ func reauthenticate(env *regiontest.AppEnv, b *oidctest.Browser) {
 }
 
 func TestReauthentication_keepsOtherApplicationsUntilSignOut(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnv(t, false))
+	env := newLineageEnv(t, false)
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	wiki, oldCookie := useApp(env, b, "wiki"), env.CookiesMatching(b, "domicile_session")[0]
 	env.Ledger.Advance(time.Minute)
@@ -121,7 +120,7 @@ func TestReauthentication_keepsOtherApplicationsUntilSignOut(t *testing.T) {
 }
 
 func TestReauthentication_earlierIDTokenSignsOutWithoutConfirmation(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnv(t, false))
+	env := newLineageEnv(t, false)
 	env.RegisterLogoutURIs()
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	wiki := useApp(env, b, "wiki")
@@ -138,7 +137,7 @@ func TestReauthentication_withEmailCodeKeepsApplicationsOfSameUserOnly(t *testin
 		"another user": {colleague, "acme"}, "another organization": {regiontest.InvitedEmail, "globex"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := newLineageEnv(regiontest.NewEnv(t, true))
+			env := newLineageEnv(t, true)
 			local := &regiontest.LocalEnv{Env: env.Env, Tenant: env.Tenant}
 			env.AddUser(directory.SourceInvited, regiontest.InvitedEmail, regiontest.InvitedEmail)
 			env.AddUser(directory.SourceInvited, colleague, colleague)
@@ -159,7 +158,7 @@ func TestReauthentication_withEmailCodeKeepsApplicationsOfSameUserOnly(t *testin
 }
 
 func TestReauthentication_asAnotherUserEndsAllSessions(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnv(t, false))
+	env := newLineageEnv(t, false)
 	env.AddProvisionedUser("ben", "ben@acme.example")
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	wiki := useApp(env, b, "wiki")
@@ -182,7 +181,7 @@ func copyBrowser(env *regiontest.AppEnv, b *oidctest.Browser) *oidctest.Browser 
 // Both tabs send the same previous cookie, and the browser keeps the cookie of whichever response arrives last.
 func TestReauthentication_inTwoTabsLeavesNoSessionAfterSignOut(t *testing.T) {
 	for _, last := range []int{0, 1} {
-		env := newLineageEnv(regiontest.NewEnv(t, false))
+		env := newLineageEnv(t, false)
 		b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 		wiki := useApp(env, b, "wiki")
 		reauthenticate(env, b) // no application uses this session
@@ -201,7 +200,7 @@ func TestReauthentication_inTwoTabsLeavesNoSessionAfterSignOut(t *testing.T) {
 }
 
 func TestReauthentication_inAnotherTabKeepsPendingCodeValid(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnv(t, false))
+	env := newLineageEnv(t, false)
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	useApp(env, b, "wiki")
 	tab := copyBrowser(env, b)
@@ -229,29 +228,12 @@ func reauthenticateWithFormPost(env *regiontest.AppEnv, b *oidctest.Browser) *oi
 }
 
 func TestReauthentication_findsSessionWithoutCookieInFormPost(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnv(t, false))
+	env := newLineageEnv(t, false)
 	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
 	wiki := useApp(env, b, "wiki")
 	crossSite := reauthenticateWithFormPost(env, b)
 	env.WantSignedIn(b, false)
 	wiki.wantAccess(true)
 	env.Do(crossSite, http.MethodPost, "/logout", url.Values{})
-	wiki.wantAccess(false)
-}
-
-// In v0.11, a form post leaves the previous session open, so other applications stay signed in.
-func TestReauthentication_withFormPostKeepsApplicationsDuringUpgrade(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level10), false))
-	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
-	wiki := useApp(env, b, "wiki")
-	reauthenticateWithFormPost(env, b)
-	wiki.wantAccess(true)
-}
-
-func TestReauthentication_endsPreviousSessionDuringUpgrade(t *testing.T) {
-	env := newLineageEnv(regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, command.Level10), false))
-	b := env.NewSignedInBrowser(regiontest.AppUserEmail)
-	wiki := useApp(env, b, "wiki")
-	reauthenticate(env, b)
 	wiki.wantAccess(false)
 }

@@ -24,38 +24,14 @@ func (w *workspace) markAsOldRelease(name string, excluded bool) {
 	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(name).Key, Excluded: excluded}}})
 }
 
-func TestLevel24_runsWorkAndQuestionsWait(t *testing.T) {
-	w := newWorkspaceAtLevel24(t, "ann", "bob", "cy", "dee")
-	w.addNamesakes("eve")
-	w.putGroup("eng", "ann", "bob", "eve")
-	w.Start(true, id("eng"))
-	w.change(suspend, "bob")
-	w.change(remove, "cy")
-	w.change(renameTo("dee.lee"), "dee")
-	w.hire("fay")
-	w.putGroup("eng", "ann", "eve", "fay")
-	sync := w.Sync()
-	w.wantOutcome(sync, "none")
-	w.wantState("active", "ann", "dee", "fay")
-	w.wantState("inactive", "bob", "cy")
-	w.wantMembers("eng", "ann", "fay")
-	w.wantSignIn("dee.lee", w.user("dee").ID)
-	w.wantFinding(sync, "conflict", 1, address("eve"))
-	w.wantQuestions()
-
-	w.raiseLevel()
-	w.wantNobodyChanged()
-	w.wantQuestions("eve")
-	w.wantOnlyReport()
-}
-
 func TestLevel25_firstRunChangesNobody(t *testing.T) {
 	w := newWorkspaceAtLevel24(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "outside")
-	w.signIn("outside")
 	members := []string{"active", "signed", "suspended", "deleted", "deactivated", "removed", "erased"}
+	w.addUser(directory.SourceJIT, "outside", id("outside"))
+	w.linkAsOldRelease("user-outside", "outside")
 	w.putGroup("staff", append(members, "deselected")...)
 	w.Start(false, id("staff"))
-	w.signIn("signed")
+	w.linkAsOldRelease(w.user("signed").ID, "signed")
 	w.change(suspend, "suspended")
 	w.change(remove, "deleted")
 	w.putGroup("staff", members...)

@@ -12,12 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
-	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
 	"domicile/oidc/oidctest"
@@ -32,11 +28,10 @@ type groupOrg struct {
 	claim    string // the name under which the identity provider sends groups
 }
 
-func newGroupOrg(t *testing.T, protocol string, level uint64) *groupOrg {
+func newGroupOrg(t *testing.T, protocol string) *groupOrg {
 	t.Helper()
-	ledger := fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
 	o := &groupOrg{
-		SAMLOrg: (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, ledger, false)}).AddSAMLOrg("acme"), protocol: protocol,
+		SAMLOrg: (&regiontest.AdminEnv{Env: regiontest.NewEnv(t, false)}).AddSAMLOrg("acme"), protocol: protocol,
 		claim: "groups",
 	}
 	o.SeedConnection()
@@ -52,7 +47,7 @@ func forBothProtocols(t *testing.T, test func(*testing.T, *groupOrg)) {
 	for _, protocol := range []string{"saml", "oidc"} {
 		t.Run(protocol, func(t *testing.T) {
 			t.Parallel()
-			test(t, newGroupOrg(t, protocol, levels.Max))
+			test(t, newGroupOrg(t, protocol))
 		})
 	}
 }
@@ -247,7 +242,7 @@ func TestSignInGroups_areKeptOnlyIfUnknown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "oidc", levels.Max)
+			o := newGroupOrg(t, "oidc")
 			o.signIn("ann", "Admins")
 			if c.userinfoFails {
 				o.oidc.Provider.SetFaults(oidctest.Faults{Lasting: []oidctest.Fault{oidctest.UserinfoFails}})
@@ -349,7 +344,7 @@ func TestSignInGroups_fromOneLoginAreTrimmed(t *testing.T) {
 
 func TestSignInGroups_followAPathUnlessAClaimHasThatName(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "oidc", levels.Max)
+	o := newGroupOrg(t, "oidc")
 	for _, c := range []struct{ name, claims, want string }{
 		{"realm_access.roles", `{"realm_access":{"roles":["Admins"]}}`, "Admins"},
 		{"realm_access.roles", `{"realm_access":["IT"]}`, "Admins"}, // unreadable
@@ -397,7 +392,7 @@ func TestOverride_survivesChangesOfTheConnection(t *testing.T) {
 		for _, role := range []string{"member", "administrator"} {
 			t.Run(name+"/"+role, func(t *testing.T) {
 				t.Parallel()
-				o := newGroupOrg(t, "oidc", levels.Max)
+				o := newGroupOrg(t, "oidc")
 				o.overrideAnn(role, "")
 				change(o)
 				o.reloadFromSnapshot()
@@ -424,7 +419,7 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", levels.Max)
+			o := newGroupOrg(t, "saml")
 			o.overrideAnn("member", `,"expires_at":"`+o.Ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
 			o.claim = "memberOf"
 			o.configure(`"groups":{"claim":"memberOf"}`)
@@ -443,7 +438,7 @@ func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) 
 		for _, role := range []string{"member", "administrator"} {
 			t.Run(name+"/"+role, func(t *testing.T) {
 				t.Parallel()
-				o := newGroupOrg(t, "saml", levels.Max)
+				o := newGroupOrg(t, "saml")
 				ann := o.overrideAnn(role, "")
 				end(o, ann)
 				wantTeams(o.SAMLOrg, ann)
@@ -455,7 +450,7 @@ func TestOverride_outlastsUnconfirmedMembershipsOnlyIfItRestricts(t *testing.T) 
 
 func TestOverride_survivesAChangeWhileTheUserIsDeleted(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", levels.Max)
+	o := newGroupOrg(t, "saml")
 	ann := o.overrideAnn("member", "")
 	o.Call("DELETE", "/users/"+ann, "", nil)
 	o.claim = "memberOf"
@@ -474,7 +469,7 @@ func TestOverride_isNotHeldIfNoSignInCanEndIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", levels.Max)
+			o := newGroupOrg(t, "saml")
 			ann := o.overrideAnn("member", "")
 			o.configure(`"groups":{"claim":"memberOf"}`)
 			held := o.State().HasOverrides()

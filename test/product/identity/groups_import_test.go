@@ -9,7 +9,6 @@ import (
 	"domicile/admin/importer/importfile"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
@@ -66,7 +65,7 @@ func TestImportedGroups_lastUntilTheFirstSignIn(t *testing.T) {
 
 func TestImportedGroups_expireAndProveNothingAboutTheClaim(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", levels.Max)
+	o := newGroupOrg(t, "saml")
 	ann := o.importGroups("Sales")
 	o.signIn("bob")
 	o.wantProblem("missing never_sent", "never_sent")
@@ -76,15 +75,9 @@ func TestImportedGroups_expireAndProveNothingAboutTheClaim(t *testing.T) {
 	wantTeams(o.SAMLOrg, ann)
 }
 
-func TestImportedGroups_waitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	o := newGroupOrg(t, "saml", levels.V0_41)
-	wantTeams(o.SAMLOrg, o.importGroups("Sales"))
-}
-
 func TestImportedGroups_neverApplyToAUserWhomSCIMManages(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", levels.Max)
+	o := newGroupOrg(t, "saml")
 	o.Ledger.MustApply(o.ID, &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example", Emails: []string{"ann@acme.example"}, Attributes: "{}",
 	}})
@@ -98,7 +91,7 @@ func TestImportedGroups_neverApplyToAUserWhomSCIMManages(t *testing.T) {
 
 func TestImportedGroups_canComeWithTheirConnection(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "oidc", levels.Max)
+	o := newGroupOrg(t, "oidc")
 	o.Call("DELETE", "/connections/"+o.Connection.ID, "", nil)
 	o.Ledger.Clock.Advance(time.Minute)
 	wantTeams(o.SAMLOrg, o.importGroups("Sales"), "Sales")
@@ -110,7 +103,7 @@ func TestImportedGroups_canComeWithTheirConnection(t *testing.T) {
 
 func TestImportedGroups_reportTheRolesThatTheyAreMappedTo(t *testing.T) {
 	t.Parallel()
-	o := newGroupOrg(t, "saml", levels.Max)
+	o := newGroupOrg(t, "saml")
 	o.signIn("bob", "Admins")
 	o.mapGroups(`"roles":[{"group":"Admins","role":"administrator"}]`)
 	out := importTable(o.AdminEnv, "idp_entity_id,connection_groups_attribute,email,teams\n"+

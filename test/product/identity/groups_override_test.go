@@ -2,8 +2,6 @@ package identity_test
 
 import (
 	"testing"
-
-	"domicile/fsm/levels"
 )
 
 func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
@@ -13,7 +11,7 @@ func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
 	} {
 		t.Run(c.override+"/"+c.added, func(t *testing.T) {
 			t.Parallel()
-			o := newGroupOrg(t, "saml", levels.Max)
+			o := newGroupOrg(t, "saml")
 			ann := o.overrideAnn(c.override, "")
 			team := o.access(ann).Teams[0].ID
 			o.configure(`"groups":{"claim":""}`)

@@ -12,8 +12,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 	"domicile/oidc"
@@ -118,22 +116,6 @@ func TestUnlink_repairsAUserWhoHasOnlyRetiredLinks(t *testing.T) {
 	w.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: w.Path + "/users/" + ann + "/links"})
 	w.MustDo(http.StatusNotFound, regiontest.AdminRequest{Method: "DELETE", Path: w.Path + "/users/nobody/links"})
 	w.want(ann, recreated)
-}
-
-func TestUnlink_worksDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	o := (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_19),
-		false)}).AddSAMLOrg("acme")
-	o.SeedConnection()
-	o.Connect("")
-	user := o.MustSignIn()
-	o.MustDo(http.StatusServiceUnavailable, regiontest.AdminRequest{
-		Method: "POST", Path: o.Path + "/connections/" + o.Connection.ID + "/reset-links", Body: `{}`,
-	})
-	o.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: o.Path + "/users/" + user + "/links"})
-	for link := range o.State().Links() {
-		t.Errorf("the link %+v remains", link)
-	}
 }
 
 func TestResetLinks_matchesActiveUsersAgain(t *testing.T) {

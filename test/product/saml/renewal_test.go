@@ -10,8 +10,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -329,18 +327,6 @@ func TestRenewal_apiReplacesAndWarns(t *testing.T) {
 	wantTrusted(c, next, old)
 	c.WantProblem(regiontest.AdminRequest{Method: "POST", Path: c.Path + path, Body: `{"remove_kept":true,"certificates":"x"}`},
 		http.StatusBadRequest, "remove_kept")
-}
-
-func TestRenewal_keepsTheCertificateDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	env := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_41), false)
-	c := regiontest.OpenSAMLConsole((&regiontest.AdminEnv{Env: env}).AddSAMLOrg("acme"))
-	c.SeedConnection()
-	c.Connect(uploadedMetadata(c.SAMLOrg, ""))
-	regiontest.WantTexts(t, uploadNext(c, "/sign-in", "upload-metadata", samltest.OtherKey()).Body, "The certificates were updated.")
-	c.MustSignIn()
-	publishKeys(c.SAMLOrg, samltest.OtherKey())
-	c.MustSignIn()
 }
 
 func TestOperator_seesAnExpiringCertificate(t *testing.T) {

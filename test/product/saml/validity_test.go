@@ -12,8 +12,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml/samltest"
 	"domicile/oidc"
@@ -28,11 +26,6 @@ func uploadedMetadata(o *regiontest.SAMLOrg, more string) string {
 func storedSAMLConnection(o *regiontest.SAMLOrg) *directory.Connection {
 	c, _ := o.State().Connection(directory.ConnectionID(o.Connection.ID))
 	return c
-}
-
-func newSAMLOrgAtLevel14(t *testing.T) *regiontest.SAMLOrg {
-	return (&regiontest.AdminEnv{Env: regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_19),
-		false)}).AddSAMLOrg("acme")
 }
 
 func TestSAML_idAttributeSignsInWithoutNameID(t *testing.T) {
@@ -58,7 +51,7 @@ func TestSAML_renewedCertificateWithTheSameKeyNeedsNoUpdate(t *testing.T) {
 
 func TestSAML_storedAuthorityNeitherSignsNorDelaysTheExpiry(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrgAtLevel14(t)
+	o := (&regiontest.AdminEnv{Env: regiontest.NewEnv(t, false)}).AddSAMLOrg("acme")
 	soon := o.Ledger.Clock.Now().AddDate(0, 0, 5).Truncate(time.Second)
 	late := soon.AddDate(10, 0, 0)
 	authority := samltest.OtherKey().Certify("CA", late, nil)
@@ -87,23 +80,11 @@ func TestSAML_storedAuthorityNeitherSignsNorDelaysTheExpiry(t *testing.T) {
 	wantSignInAs(o, string(oidc.ReasonSAMLCertificate), "ada@acme.example")
 }
 
-func TestSAML_negativeSerialNumberWaitsForAllNodes(t *testing.T) {
+func TestSAML_trustsCertificateWithNegativeSerialNumber(t *testing.T) {
 	t.Parallel()
-	o := newSAMLOrgAtLevel14(t)
-	o.Connect("")
+	o := regiontest.NewSAMLOrg(t, "")
 	negative := samltest.OtherKey().Certify("Java", time.Now().AddDate(9, 0, 0), nil).WithNegativeSerial()
 	publishKeys(o, negative, samltest.DefaultKey())
-	got := o.Do(regiontest.AdminRequest{
-		Method: "POST", Path: o.Path + "/connections/" + o.Connection.ID + "/saml-metadata", Body: "{}",
-	})
-	if got.Status/100 != 4 || !strings.Contains(got.Body, "negative serial number") {
-		t.Errorf("status %d: %s", got.Status, got.Body)
-	}
-	wantSignInAs(o, string(oidc.ReasonSAMLCertificate), "ada@acme.example")
-	wantTrustedKeys(o, 1)
-
-	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
-	o.Ledger.Clock.Advance(time.Minute)
 	o.MustSignIn()
 	wantTrustedKeys(o, 2)
 }

@@ -7,17 +7,11 @@ import (
 	"time"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/oidc"
 	"domicile/oidc/oidctest"
 	"domicile/test/product/regiontest"
 )
-
-func newTenantAt(t *testing.T, level uint64) *regiontest.Tenant {
-	return regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, level), false).AddTenant("acme", "acme.example")
-}
 
 // newestEntry writes the buffered refusals, and returns the newest entry of the sign-in log.
 func newestEntry(tn *regiontest.Tenant) api.SignInEntry {
@@ -32,7 +26,7 @@ func newestEntry(tn *regiontest.Tenant) api.SignInEntry {
 func TestProviderError_reachesOnlyTheEntry(t *testing.T) {
 	t.Parallel()
 	for fault, code := range map[oidctest.Fault]string{oidctest.ResponseError: "access_denied: <", oidctest.TokenError: "invalid_grant: <"} {
-		tn := newTenantAt(t, levels.Max)
+		tn := regiontest.NewEnv(t, false).AddTenant("acme", "acme.example")
 		tn.AddProvisionedUser("sub-ann", annsAddress)
 		tn.ConfigureIdP("", fault)
 		page := tn.Env.SignIn(tn.Env.NewBrowser(), annsAddress)
@@ -50,7 +44,7 @@ func TestProviderError_reachesOnlyTheEntry(t *testing.T) {
 
 func TestSignInEntry_hasReceivedValuesOnlyIfItLinkedOrWasRefused(t *testing.T) {
 	t.Parallel()
-	tn := newTenantAt(t, levels.Max)
+	tn := regiontest.NewEnv(t, false).AddTenant("acme", "acme.example")
 	ann := tn.AddProvisionedUser("sub-ann", annsAddress)
 	signInWithNewBrowser(tn, annsAddress)
 	if e := newestEntry(tn); !e.Linked || e.Account == nil || e.Account.Subject != "sub-ann" || e.Account.Name != "Name of sub-ann" ||
@@ -75,24 +69,9 @@ func TestSignInEntry_hasReceivedValuesOnlyIfItLinkedOrWasRefused(t *testing.T) {
 	}
 }
 
-func TestSignInEntry_hasNoDetailsDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	tn := newTenantAt(t, levels.V0_41)
-	tn.AddProvisionedUser("sub-ann", annsAddress)
-	signInWithNewBrowser(tn, annsAddress)
-	if e := newestEntry(tn); !e.Linked || e.Account != nil {
-		t.Errorf("the sign-in is %+v", e)
-	}
-	tn.ConfigureIdP("", oidctest.ResponseError)
-	tn.Env.SignIn(tn.Env.NewBrowser(), annsAddress)
-	if e := newestEntry(tn); e.Exact != "provider_refused" || e.ProviderError != "" || e.TypedEmail != "" {
-		t.Errorf("the refusal is %+v", e)
-	}
-}
-
 func TestRefusals_withDifferentTypedAddressesAreMerged(t *testing.T) {
 	t.Parallel()
-	tn := newTenantAt(t, levels.Max)
+	tn := regiontest.NewEnv(t, false).AddTenant("acme", "acme.example")
 	tn.ConfigureIdP("", oidctest.ResponseError)
 	const attempts = 25
 	for i := range attempts {
@@ -110,31 +89,25 @@ func TestRefusals_withDifferentTypedAddressesAreMerged(t *testing.T) {
 	}
 }
 
-// Level 24 has the bytes of v0.41, which the golden files freeze.
-func TestOrdinarySignIn_takesAtMostAFifthMoreThanAtLevel24(t *testing.T) {
+func TestOrdinarySignIn_takesLittleRoomInTheLog(t *testing.T) {
 	t.Parallel()
-	measure := func(level uint64) float64 {
-		tn := newTenantAt(t, level)
-		tn.AddProvisionedUser("sub-ann", annsAddress)
-		signInWithNewBrowser(tn, annsAddress) // It links the account.
-		logSize := func() int {
-			o, _ := tn.Env.Ledger.FSM.View().Organization(tn.ID)
-			return o.HistoryBytes()
-		}
-		const signIns = 20
-		before := logSize()
-		for range signIns {
-			tn.Env.Ledger.Advance(time.Minute)
-			signInWithNewBrowser(tn, annsAddress)
-		}
-		if e := newestEntry(tn); (e.Rule == directory.RuleKnownAccount.String()) != (level > levels.V0_41) {
-			t.Fatalf("the entry at level %d is %+v", level, e)
-		}
-		return float64(logSize()-before) / signIns
+	const signIns, maxBytes = 20, 30
+	tn := regiontest.NewEnv(t, false).AddTenant("acme", "acme.example")
+	tn.AddProvisionedUser("sub-ann", annsAddress)
+	signInWithNewBrowser(tn, annsAddress) // It links the account.
+	logSize := func() int {
+		o, _ := tn.Env.Ledger.FSM.View().Organization(tn.ID)
+		return o.HistoryBytes()
 	}
-	before, now := measure(levels.V0_41), measure(levels.Max)
-	t.Logf("a sign-in takes %.1f bytes, and %.1f at level 24", now, before)
-	if before == 0 || now > 1.2*before {
-		t.Error("a sign-in has grown by more than a fifth")
+	before := logSize()
+	for range signIns {
+		tn.Env.Ledger.Advance(time.Minute)
+		signInWithNewBrowser(tn, annsAddress)
+	}
+	if e := newestEntry(tn); e.Rule != directory.RuleKnownAccount.String() {
+		t.Fatalf("the entry is %+v", e)
+	}
+	if size := (logSize() - before) / signIns; size == 0 || size > maxBytes {
+		t.Errorf("a sign-in takes %d bytes, want at most %d", size, maxBytes)
 	}
 }

@@ -12,8 +12,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc"
@@ -31,9 +29,9 @@ type holdEnv struct {
 	writes atomic.Int64 // number of HoldSignIn commands
 }
 
-func newHoldEnv(t *testing.T, level uint64) *holdEnv {
+func newHoldEnv(t *testing.T) *holdEnv {
 	t.Helper()
-	e := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, level), false)
+	e := regiontest.NewEnv(t, false)
 	env := &holdEnv{Env: e, Tenant: e.AddTenant("acme", "acme.example")}
 	env.ann = env.AddProvisionedUser("sub-ann", annsAddress)
 	signInWithNewBrowser(env.Tenant, annsAddress)
@@ -92,7 +90,7 @@ func (env *holdEnv) wantLogged(reason, exact, rule string) api.SignInRow {
 
 func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.wantLogged("", "", "names")
 	page := env.wantRefusal(oidc.ReasonHeld)
 	reference := env.onlyHold().Reference
@@ -116,7 +114,7 @@ func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 
 func TestHeldSignIn_isWrittenAgainOnlyAfterAnHourOrAChange(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	attempt := func(wantWrites int64) api.Hold {
 		t.Helper()
 		if env.wantRefusal(oidc.ReasonHeld); env.writes.Load() != wantWrites {
@@ -139,7 +137,7 @@ func TestHeldSignIn_isWrittenAgainOnlyAfterAnHourOrAChange(t *testing.T) {
 
 func TestHeldSignIn_concurrentAttemptsAskOneQuestion(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	pages := make([]regiontest.Reply, 6)
 	var attempts []func()
 	for i := range pages {
@@ -168,19 +166,9 @@ func TestHeldSignIn_concurrentAttemptsAskOneQuestion(t *testing.T) {
 	}
 }
 
-func TestHeldSignIn_isAPlainRefusalDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	env := newHoldEnv(t, levels.V0_41)
-	env.wantLogged("", "", "")
-	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonLinkConflict).Body, "You don’t have access")
-	if env.wantLogged("link_conflict", "link_conflict", ""); env.writes.Load() != 0 {
-		t.Error("a hold was written")
-	}
-}
-
 func TestHeldSignIn_isAPlainRefusalAtTheLimit(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.wantRefusal(oidc.ReasonHeld)
 	connection, _ := env.state().Connection(env.Connection)
 	env.Ledger.MustApplyMany(env.ID, directory.MaxHolds-1, func(i int) command.Payload {
@@ -199,7 +187,7 @@ func TestHeldSignIn_isAPlainRefusalAtTheLimit(t *testing.T) {
 
 func TestHeldSignIn_isAPlainRefusalIfAValueIsTooLongToStore(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.Provider.RemoveUser("sub-andre")
 	env.AddIdPUser("sub-andre", annsAddress, map[string]any{"preferred_username": strings.Repeat("a", directory.MaxHeldText+1)})
 	if env.wantRefusal(oidc.ReasonLinkConflict); env.writes.Load() != 0 {
@@ -209,14 +197,14 @@ func TestHeldSignIn_isAPlainRefusalIfAValueIsTooLongToStore(t *testing.T) {
 
 func TestHeldSignIn_promisesNoAnswerIfTheQuestionWasNotStored(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.Ledger.SetBeforeApplyHook(func(command.Command) error { return directory.Unavailable(time.Second, nil, "no leader") })
 	env.wantRefusal(oidc.ReasonUnavailable)
 }
 
 func TestHeldSignIn_staysAnsweredWhileTheAccountKeepsTrying(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.wantRefusal(oidc.ReasonHeld)
 	env.answer("different_person") // The connection creates no users.
 	for range 3 {
@@ -228,7 +216,7 @@ func TestHeldSignIn_staysAnsweredWhileTheAccountKeepsTrying(t *testing.T) {
 
 func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	env.wantRefusal(oidc.ReasonHeld)
 	env.answer("refuse")
 	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonAccountRefused).Body, "You don’t have access")
@@ -237,7 +225,7 @@ func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
 
 func TestUnconfirmedUser_isHeldWithTheUsersReference(t *testing.T) {
 	t.Parallel()
-	env := newHoldEnv(t, levels.Max)
+	env := newHoldEnv(t)
 	for i, externalID := range []string{"sub-ann", "sub-andre"} {
 		fields := regiontest.NewUserFields(annsAddress, i == 1, annsAddress)
 		fields.ExternalID = externalID
