@@ -12,7 +12,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -41,9 +40,6 @@ func (s *Service) downloadBackup(ctx context.Context, call api.Call, _ api.None)
 		}
 		if err := w.Close(); err != nil {
 			return fmt.Errorf("cannot finish sending the backup: %w", err)
-		}
-		if view.Level() < levels.V0_5 {
-			return nil
 		}
 		// The backup is valid even if it cannot be recorded in the ledger. At worst, the operator gets an unnecessary
 		// warning.

@@ -14,7 +14,7 @@ import (
 )
 
 // DiagnosticsPage is the page of Operator.Describe that holds a node's Description. It lies beyond the last page of the
-// residency report, so an older node responds with an empty page of that report instead of an error.
+// residency report.
 const DiagnosticsPage = 1 << 30
 
 // Description is what a node tells the node that collects the diagnostics.

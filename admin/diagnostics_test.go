@@ -37,10 +37,10 @@ func TestDiagnostics_comparesTokensAndNamesSilentNodes(t *testing.T) {
 	}
 	deps := apitest.NewDeps(t, apitest.New(t))
 	deps.Operator = describedCluster{
-		admintest.NewFakeCluster("self", "same", "different", "none", "older", "garbled", "down"),
+		admintest.NewFakeCluster("self", "same", "different", "none", "garbled", "down"),
 		map[string][]byte{
 			"self": page(1), "same": page(1), "different": page(2), "none": page(0),
-			"older": []byte(`{"version":"v0.19","operator_token":true}`), "garbled": []byte(`{"diagnostics":{"level":"x"}}`),
+			"garbled": []byte(`{"diagnostics":{"level":"x"}}`),
 		},
 	}
 	service, err := admin.New(deps)
@@ -55,7 +55,7 @@ func TestDiagnostics_comparesTokensAndNamesSilentNodes(t *testing.T) {
 	if want := []string{"self:same", "same:same", "different:different", "none:none"}; !slices.Equal(tokens, want) {
 		t.Errorf("got the tokens %v, want %v", tokens, want)
 	}
-	if want := []string{"older", "garbled", "down"}; !slices.Equal(got.Silent, want) {
+	if want := []string{"garbled", "down"}; !slices.Equal(got.Silent, want) {
 		t.Errorf("got the silent nodes %v, want %v", got.Silent, want)
 	}
 }

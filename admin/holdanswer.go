@@ -5,11 +5,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -247,9 +245,6 @@ func (s *Service) applyAnswer(
 }
 
 func (s *Service) previewAnswer(call api.Call, view *state.View, answer command.Payload, id *match.Identity) (api.HoldAnswered, error) {
-	if err := checkLevel25(view); err != nil {
-		return api.HoldAnswered{}, err
-	}
 	next, err := s.Preview(view, call, answer)
 	if err != nil {
 		return api.HoldAnswered{}, err
@@ -265,14 +260,6 @@ func (s *Service) previewAnswer(call api.Call, view *state.View, answer command.
 		return describeGoogleAnswer(before, next, after, answer, id), nil
 	}
 	return api.HoldAnswered{}, nil
-}
-
-// checkLevel25 keeps a preview from running a command that the ledger would not accept yet.
-func checkLevel25(view *state.View) error {
-	if view.Level() < levels.V0_42 {
-		return directory.Unavailable(time.Second, nil, "this region is being upgraded; try again once every node runs the new release")
-	}
-	return nil
 }
 
 func describeConfirmation(before, after *state.Organization, c *command.ConfirmUser) api.HoldAnswered {

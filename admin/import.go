@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
-	"time"
 
 	"golang.org/x/net/publicsuffix"
 
@@ -15,7 +14,6 @@ import (
 	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/service/ledger"
@@ -31,10 +29,6 @@ func (s *Service) importBatch(ctx context.Context, call api.Call, in api.ImportP
 		view, err := s.Viewer.View(ctx, state.Confirmed())
 		if err != nil {
 			return err
-		}
-		if view.Level() < levels.V0_11 || s.deps.Resources == nil {
-			return directory.Unavailable(5*time.Second, nil,
-				"cannot import until all nodes in the region are upgraded to this release")
 		}
 		draft := importer.NewDraft(view, s.deps.TryStep)
 		if out, err = s.withDraft(draft).importIntoDraft(ctx, call, draft, &in); err != nil || in.DryRun {

@@ -84,9 +84,7 @@ func (s *Service) mintKey(
 	if !byKey && strings.HasPrefix(call.Actor, directory.ActorKeyPrefix) {
 		return nil, "", invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
-	if view.Level() >= command.Level10 {
-		key.SeparateOwners, key.Creators = true, append(buildCreatorChain(view, creator), call.Actor)
-	}
+	key.SeparateOwners, key.Creators = true, append(buildCreatorChain(view, creator), call.Actor)
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
 			return nil, "", directory.Errorf(directory.KindInvalid, "expires_at",

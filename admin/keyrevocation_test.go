@@ -22,6 +22,7 @@ type keyChain struct {
 
 var creatorKey = api.NewKey{Name: "Maker", Permissions: []string{"keys:write", "domains:write"}}
 
+// newKeyChain creates the keys at the given level, and then upgrades the region.
 func newKeyChain(t *testing.T, level uint64) *keyChain {
 	k := &keyChain{harness: newHarnessAtLevel(t, level)}
 	k.org = k.CreateOrganization(t, "acme")
@@ -33,6 +34,7 @@ func newKeyChain(t *testing.T, level uint64) *keyChain {
 	apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(k.org), api.NewKey{
 		Name: "Unrelated", Permissions: []string{"people:read"},
 	})
+	k.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	return k
 }
 
@@ -56,7 +58,7 @@ func (k *keyChain) assertChainRevoked(t *testing.T) {
 var cascade = api.KeyRevocation{Cascade: true}
 
 func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
-	for _, level := range []uint64{command.Level9, levels.Max} {
+	for _, level := range []uint64{levels.V0_11, levels.Max} {
 		k := newKeyChain(t, level)
 		got := apitest.Run(t, k.harness, api.Do.ListKeyDescendants, apitest.AsOperator("", k.first.ID)).Descendants
 		if len(got) != 3 || got[0].ID != k.child.ID || got[1].Creator != "key:"+k.child.ID ||
@@ -75,9 +77,8 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 }
 
 func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
-	for _, level := range []uint64{command.Level9, levels.Max} {
+	for _, level := range []uint64{levels.V0_11, levels.Max} {
 		k := newKeyChain(t, level)
-		k.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID))
 		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
@@ -101,7 +102,7 @@ func TestRevokeKey_cascadesOnlyWithinScope(t *testing.T) {
 }
 
 func TestRevokeKey_cascadesToConcurrentlyCreatedKeys(t *testing.T) {
-	for _, level := range []uint64{command.Level9, levels.Max} {
+	for _, level := range []uint64{levels.V0_11, levels.Max} {
 		k := newKeyChain(t, level)
 		child, deletions := k.newCallWithKey(t, k.child), 0
 		k.Ledger.SetBeforeApplyHook(func(c command.Command) error {
@@ -118,7 +119,7 @@ func TestRevokeKey_cascadesToConcurrentlyCreatedKeys(t *testing.T) {
 }
 
 func TestRevokeKey_interruptedCascadeCanBeRetried(t *testing.T) {
-	k, deletions := newKeyChain(t, command.Level9), 0
+	k, deletions := newKeyChain(t, levels.V0_11), 0
 	k.Ledger.SetBeforeApplyHook(func(command.Command) error {
 		if deletions++; deletions == 2 {
 			return directory.Unavailable(time.Second, nil, "no leader")

@@ -103,13 +103,14 @@ func (s *Service) deleteLinkedAccount(ctx context.Context, call api.Call, _ api.
 		return api.None{}, directory.Errorf(directory.KindNotFound, "", "linked account %q not found for this user",
 			call.ChildID)
 	}
-	return api.None{}, s.unlinkIdentity(ctx, call, links[i])
+	_, err = s.Propose(ctx, call, &command.DeleteLink{Connection: links[i].Connection, Issuer: links[i].Issuer, Subject: links[i].Subject})
+	return api.None{}, err
 }
 
 // deleteAllLinkedAccounts is like deleteLinkedAccount, but unlinks all of a user's identities, including those of retired
 // links. Afterward, a new identity with the same name or email address can be linked to the user.
 func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	view, o, err := s.ReadOrganization(ctx, call)
+	o, err := s.Organization(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
@@ -117,17 +118,8 @@ func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ 
 	if _, ok := o.User(user); !ok {
 		return api.None{}, userNotFoundError(user)
 	}
-	if view.Level() >= command.Level15 {
-		_, err := s.Propose(ctx, call, &command.DeleteLink{All: true, User: user})
-		return api.None{}, err
-	}
-	for link := range o.LinksOf(user) {
-		if err := s.unlinkIdentity(ctx, call, link); err != nil && directory.KindOf(err) != directory.KindNotFound {
-			// Fail on any error except KindNotFound, which means that the link was deleted concurrently.
-			return api.None{}, err
-		}
-	}
-	return api.None{}, nil
+	_, err = s.Propose(ctx, call, &command.DeleteLink{All: true, User: user})
+	return api.None{}, err
 }
 
 // resetLinks unlinks the identities of all active users at a connection.
@@ -192,11 +184,6 @@ func (s *Service) listRetiredLinks(ctx context.Context, call api.Call, _ api.Non
 	return api.RetiredLinks{Links: collections.Map(o.RetiredLinksOf(user), func(r *directory.RetiredLink) api.RetiredLink {
 		return api.RetiredLink{Link: toAPILinkedAccount(o, &r.Link), Cause: retirementCauses[r.Cause], Recognized: !r.IsContradicted()}
 	})}, nil
-}
-
-func (s *Service) unlinkIdentity(ctx context.Context, call api.Call, link *directory.Link) error {
-	_, err := s.Propose(ctx, call, &command.DeleteLink{Connection: link.Connection, Issuer: link.Issuer, Subject: link.Subject})
-	return err
 }
 
 func linkIDParts(l *directory.Link) []string {

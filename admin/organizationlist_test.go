@@ -4,19 +4,15 @@ import (
 	"testing"
 	"time"
 
-	"domicile/admin/admintest"
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/state"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
-func TestListOrganizations_takesLastSyncFromTokensBelowLevel18(t *testing.T) {
-	h := newHarness(t)
-	h.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, command.Level17)
-	h.Restart(t, h.DNS)
+func TestListOrganizations_takesLastSyncFromTokensOfOlderData(t *testing.T) {
+	h := newHarnessAtLevel(t, levels.V0_19)
 	synced := directory.OrganizationID(h.CreateOrganization(t, "synced"))
 	h.CreateOrganization(t, "idle")
 	h.Ledger.MustApply(synced, &command.CreateToken{Tokens: []command.NewToken{
@@ -27,6 +23,7 @@ func TestListOrganizations_takesLastSyncFromTokensBelowLevel18(t *testing.T) {
 	h.Ledger.MustApply("", &command.TouchTokens{Uses: []command.TokenUse{
 		{Organization: synced, ID: "token", At: directory.Time(used.UnixMicro())},
 	}})
+	h.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	list := apitest.Run(t, h, api.Do.ListOrganizations, apitest.AsOperator(), api.OrganizationQuery{Order: "-last_sync", Status: true})
 	if first, second := list.Organizations[0].Status, list.Organizations[1].Status; first.LastSync == nil || !first.LastSync.Equal(used) ||
 		second.LastSync != nil {

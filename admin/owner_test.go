@@ -165,56 +165,49 @@ var currentMappings = api.AccessFields{
 }
 
 func TestOwners_onlyAuthorizedCallersCanChangeOwners(t *testing.T) {
-	for _, level := range []uint64{command.Level9, levels.Max} {
-		for name, r := range newOwnerChangeRequests(t) {
-			t.Run(fmt.Sprintf("level %d/%s", level, name), func(t *testing.T) {
-				f := newOwnersFixture(t, level)
-				callers := []api.Caller{newCallWithAuthority(api.Administrator, f.org).Caller}
-				if level >= command.Level10 {
-					callers = append(callers, f.newKeyCaller("people:write"))
+	for name, r := range newOwnerChangeRequests(t) {
+		t.Run(name, func(t *testing.T) {
+			f := newOwnersFixture(t, levels.Max)
+			callers := []api.Caller{newCallWithAuthority(api.Administrator, f.org).Caller, f.newKeyCaller("people:write")}
+			before := f.summarizeState()
+			for _, caller := range callers {
+				if err := r.run(f, caller); directory.KindOf(err) != directory.KindForbidden {
+					t.Errorf("as %s: %v", caller.Actor, err)
 				}
-				before := f.summarizeState()
-				for _, caller := range callers {
-					if err := r.run(f, caller); directory.KindOf(err) != directory.KindForbidden {
-						t.Errorf("as %s: %v", caller.Actor, err)
-					}
-				}
-				if after := f.summarizeState(); !slices.Equal(after, before) {
-					t.Errorf("a rejected request changed the state from\n%v to\n%v", before, after)
-				}
-				if err := r.run(f, apitest.AsOwner(f.org).Caller); err != nil {
-					t.Errorf("as an owner: %v", err)
-				}
-				if err := f.Ledger.FSM.View().Check(); err != nil {
-					t.Error(err)
-				}
-			})
-		}
+			}
+			if after := f.summarizeState(); !slices.Equal(after, before) {
+				t.Errorf("a rejected request changed the state from\n%v to\n%v", before, after)
+			}
+			if err := r.run(f, apitest.AsOwner(f.org).Caller); err != nil {
+				t.Errorf("as an owner: %v", err)
+			}
+			if err := f.Ledger.FSM.View().Check(); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
 
 func TestOwners_administratorsCanManageOtherUsers(t *testing.T) {
-	for _, level := range []uint64{command.Level9, levels.Max} {
-		f := newOwnersFixture(t, level)
-		admin := newCallWithAuthority(api.Administrator, f.org)
-		team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
-		rules := currentMappings
-		rules.Auto.Filter = []string{"board"}
-		digest := apitest.Run(t, f.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
-		for _, r := range []request{
-			newRequest(api.Do.PutAccess, api.AccessChange{AccessFields: rules, Preview: digest}),
-			newRequest(api.Do.PutTeamMember, api.Given{}, team, "owner-id"),
-			newRequest(api.Do.DeleteTeam, api.None{}, team),
-			newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
-			newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
-			// The owner ("invited-id") is already an invited user, so only "member-id" is converted.
-			newConvertUsersRequest("invited", "member-id", "invited-id"),
-			newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
-			newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
-		} {
-			if err := r.run(f, admin.Caller); err != nil {
-				t.Errorf("level %d, %s: %v", level, r.ID, err)
-			}
+	f := newOwnersFixture(t, levels.Max)
+	admin := newCallWithAuthority(api.Administrator, f.org)
+	team := apitest.Run(t, f.harness, api.Do.CreateTeam, admin, api.TeamFields{Name: "Payments"}).ID
+	rules := currentMappings
+	rules.Auto.Filter = []string{"board"}
+	digest := apitest.Run(t, f.harness, api.Do.PreviewAccess, admin, api.AccessTrial{AccessFields: rules}).Digest
+	for _, r := range []request{
+		newRequest(api.Do.PutAccess, api.AccessChange{AccessFields: rules, Preview: digest}),
+		newRequest(api.Do.PutTeamMember, api.Given{}, team, "owner-id"),
+		newRequest(api.Do.DeleteTeam, api.None{}, team),
+		newRequest(api.Do.DeleteGroup, api.None{}, "staff"),
+		newRequest(api.Do.RestoreUser, api.None{}, "gone-id"),
+		// The owner ("invited-id") is already an invited user, so only "member-id" is converted.
+		newConvertUsersRequest("invited", "member-id", "invited-id"),
+		newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "administrator"),
+		newRequest(api.Do.DeleteUser, api.UserDeletion{}, "member-id"),
+	} {
+		if err := r.run(f, admin.Caller); err != nil {
+			t.Errorf("%s: %v", r.ID, err)
 		}
 	}
 }
@@ -294,11 +287,11 @@ func TestOwners_signInMethodsAreProtected(t *testing.T) {
 }
 
 func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
-	f := newOwnersFixture(t, command.Level9)
+	f := newOwnersFixture(t, levels.V0_11)
 	existing := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, apitest.AsOperator(f.org), api.NewKey{
 		Name: "HR", Permissions: []string{"people:write", "keys:write"},
 	})
-	f.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level10})
+	f.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	f.Ledger.Advance(time.Second)
 	child := apitest.Run(t, f.harness, api.Do.CreateOrganizationKey, api.Call{
 		Caller: f.authenticateKey(t, existing), Organization: f.org,

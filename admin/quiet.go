@@ -35,9 +35,6 @@ func (s *Service) getQuietMode(ctx context.Context, _ api.Call, _ api.None) (api
 // endQuietMode ends quiet mode, so that a restored region resumes sending emails and webhooks. If the region is not in
 // quiet mode, the call has no effect, even if in.Drop is set.
 func (s *Service) endQuietMode(ctx context.Context, call api.Call, in api.EndQuiet) (api.None, error) {
-	if err := s.Webhooks.PrepareEndOfQuietMode(ctx); err != nil {
-		return api.None{}, err
-	}
 	_, err := s.Propose(ctx, call, &command.EndQuiet{Drop: in.Drop})
 	return api.None{}, err
 }

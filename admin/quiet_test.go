@@ -60,27 +60,16 @@ func TestAllowNodeToRejoin_rejectsUnknownNode(t *testing.T) {
 	}
 }
 
-// A region that an older release restored can still be in quiet mode during its upgrade.
-func TestEndQuiet_makesSnapshotDueForWebhooksAtEveryLevel(t *testing.T) {
-	for _, level := range []uint64{levels.V0_19, command.Level16, command.Level17, command.Level18} {
+// A region that an older release restored can still be in quiet mode after its upgrade.
+func TestEndQuiet_makesSnapshotDueForWebhooks(t *testing.T) {
+	for _, level := range []uint64{levels.V0_19, levels.Max} {
 		endQuietModeAndExpectSnapshots(t, newRestoredRegionWithWebhooks(t, level))
 	}
 }
 
-func TestEndQuiet_makesSnapshotDueForWebhookWhoseCursorMovesMeanwhile(t *testing.T) {
-	h := newRestoredRegionWithWebhooks(t, levels.V0_19)
-	h.runBeforeNextCommand(command.KindAckWebhook, func() error {
-		for w := range h.Ledger.FSM.View().Webhooks() {
-			h.Ledger.MustApply("", &command.AckWebhook{ID: w.ID, Before: w.Cursor, Cursor: directory.EventPosition{Seq: w.Cursor.Seq + 1}})
-		}
-		return nil
-	})
-	endQuietModeAndExpectSnapshots(t, h)
-}
-
 func TestReplay_keepsSnapshotThatIsDueAfterRestore(t *testing.T) {
 	for _, concurrent := range []bool{false, true} {
-		h := newRestoredRegionWithWebhooks(t, command.Level18)
+		h := newRestoredRegionWithWebhooks(t, levels.Max)
 		endQuietMode := func() error {
 			h.Ledger.MustApply("", &command.EndQuiet{})
 			return nil
@@ -116,6 +105,7 @@ func newRestoredRegionWithWebhooks(t *testing.T, level uint64) *harness {
 	if err := h.Ledger.FSM.Restore(io.NopCloser(&snapshot)); err != nil {
 		t.Fatal(err)
 	}
+	h.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	return h
 }
 
@@ -129,6 +119,6 @@ func endQuietModeAndExpectSnapshots(t *testing.T, h *harness) {
 		}
 	}
 	if view.QuietSince() != 0 || due != 2 {
-		t.Errorf("level %d: quiet since %d with a snapshot due for %d webhooks, want 0 and 2", view.Level(), view.QuietSince(), due)
+		t.Errorf("quiet since %d with a snapshot due for %d webhooks, want 0 and 2", view.QuietSince(), due)
 	}
 }

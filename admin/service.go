@@ -44,8 +44,8 @@ type Deps struct {
 	Backups   *backup.Store    // nil if backups are disabled
 	NewID     func() string    // usually seal.NewID
 	Try       ledger.DryRunFunc
-	TryStep   importer.StepFunc  // required if Resources is set
-	Resources importer.Resources // parses imported resources; nil disables imports
+	TryStep   importer.StepFunc
+	Resources importer.Resources // parses imported resources
 	// RejectsSecrets checks a connection's client secrets with the identity provider. Its results report whether the
 	// newest secret is rejected and whether all secrets are rejected.
 	RejectsSecrets func(context.Context, *directory.Connection) (newest, all bool)

@@ -174,7 +174,7 @@ func mergeConnectionForm(req *Request, initial url.Values) url.Values {
 		values.Del(expiry) // the date stays with its secret, and must not block other edits once it has passed
 	}
 	if !req.Form.Has("check_client") {
-		values.Del("check_client") // the form of an older version, which offers no way to turn the check off
+		values.Del("check_client") // a SAML form has no client, and no such checkbox
 	}
 	values.Set("free_domains", "true")
 	values.Del("dry_run")

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 
 	"domicile/internal/api"
@@ -14,16 +13,10 @@ import (
 //
 // It succeeds even for a deleted organization, because a 404 would be ambiguous: it could also mean that the API key
 // belongs to another organization. The client would then not know whether to delete its copy of the data.
-//
-// Older nodes omit some fields from events, so getFeedSource returns KindUnavailable until all nodes have been upgraded.
 func (s *Service) getFeedSource(ctx context.Context, call api.Call, _ api.None) (api.EventSource, error) {
 	view, err := s.viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return api.EventSource{}, err
-	}
-	if view.Level() < levels.V0_11 {
-		return api.EventSource{}, directory.Errorf(directory.KindUnavailable, "",
-			"some nodes in the region have not been upgraded to this release yet")
 	}
 	source := api.EventSource{
 		Region:       view.Identity().Region,

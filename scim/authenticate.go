@@ -34,7 +34,6 @@ type Actor struct {
 
 	isAwaited bool           // whether an administrator waits for this request: it is a token's first, or ends a report about a retired credential
 	types     *resourceTypes // the organization's resource types when the request arrived; nil if not loaded
-	level     uint64         // ledger level in the request's most recent view
 	room      roomDecision   // whether the actor's writes may add much data
 
 	makesClaims bool // whether a handover had begun when the token was accepted; see claim.go
@@ -136,7 +135,7 @@ func (e *Engine) lookupActor(
 		return Actor{}, unavailable
 	}
 	actor, err := e.newActor(o)
-	actor.Token, actor.Rate, actor.level = token.ID, view.Settings().SCIMRateLimit(), view.Level()
+	actor.Token, actor.Rate = token.ID, view.Settings().SCIMRateLimit()
 	actor.OAuthClient = token.Client
 	actor.isAwaited = token.LastUsed == 0 || o.SyncContact().IsRejected()
 	_, actor.makesClaims = o.Handover()

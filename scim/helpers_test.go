@@ -30,11 +30,9 @@ type testEnv struct {
 	actor  scim.Actor
 }
 
-func newTestEnv(t testing.TB) *testEnv { return newTestEnvAtLevel(t, levels.Max) }
-
-func newTestEnvAtLevel(t testing.TB, level uint64) *testEnv {
+func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, level)}
+	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, levels.Max)}
 	env.Engine = scim.New(scim.Deps{
 		Proposer: env.ledger, Viewer: env.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
 		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: env.ledger.Now,

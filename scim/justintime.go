@@ -6,7 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/scim/schema"
 )
@@ -17,7 +16,7 @@ import (
 // findJustInTimeUsers returns the just-in-time users who have the user name or the primary address in fields. It returns none for
 // the Google sync, which knows each user's account and has already decided whom to take over.
 func (r *request) findJustInTimeUsers(o *state.Organization, fields *command.UserFields) []*directory.User {
-	if r.level < levels.V0_42 || r.actorName() == directory.GoogleActor {
+	if r.actorName() == directory.GoogleActor {
 		return nil
 	}
 	return o.JustInTimeUsersNamed(fields.UserNameKey, fields.Emails)

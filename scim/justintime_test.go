@@ -10,7 +10,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 	"domicile/scim"
 )
@@ -26,8 +25,8 @@ const (
 )
 
 // newJustInTimeEnv returns a testEnv whose organization has the domain acme.example and a connection with just-in-time users.
-func newJustInTimeEnv(t *testing.T, level uint64) *testEnv {
-	env := newTestEnvAtLevel(t, level)
+func newJustInTimeEnv(t *testing.T) *testEnv {
+	env := newTestEnv(t)
 	fields := command.OrganizationFields(env.currentOrganization().Record().OrganizationFields)
 	fields.Domains = []string{"acme.example"}
 	env.ledger.MustApply(env.org, &command.UpdateOrganization{OrganizationFields: fields})
@@ -84,7 +83,7 @@ func TestCreateUser_takesOverAJustInTimeUser(t *testing.T) {
 		"only primary address": providerUserJSON("alee@acme.example", "Ann@acme.example", "alee"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := newJustInTimeEnv(t, levels.Max)
+			env := newJustInTimeEnv(t)
 			ann := env.signInJustInTime(annAddress)
 			env.ledger.MustApply(env.org, &command.ChangeGrants{Put: []command.Grant{{User: env.user(ann).ID, Role: directory.RoleOwner}}})
 			if out := env.dryRun(t, "POST", "/Users", body); out.Status != 201 || out.Effects[0].ID != ann {
@@ -108,7 +107,7 @@ func TestCreateUser_takesOverAJustInTimeUser(t *testing.T) {
 }
 
 func TestCreateUser_takeoverKeepsABlock(t *testing.T) {
-	env := newJustInTimeEnv(t, levels.Max)
+	env := newJustInTimeEnv(t)
 	ann := env.signInJustInTime(annAddress)
 	env.ledger.MustApply(env.org, &command.BlockUser{ID: env.user(ann).ID, Blocked: true})
 	env.create(t, scim.Users, providerUserJSON(annAddress, annAddress, "00u1"))
@@ -116,7 +115,7 @@ func TestCreateUser_takeoverKeepsABlock(t *testing.T) {
 }
 
 func TestBulk_takesOverAJustInTimeUser(t *testing.T) {
-	env := newJustInTimeEnv(t, levels.Max)
+	env := newJustInTimeEnv(t)
 	ann := env.signInJustInTime(annAddress)
 	response := env.sendBulk(t,
 		bulkPostJSON("Users", "ann", providerUserJSON("alee", annAddress, "alee")), bulkPostJSON("Users", "bob", userJSON("bob")),
@@ -152,7 +151,7 @@ func TestCreateUser_takesOverNoUserInDoubt(t *testing.T) {
 		}, providerUserJSON("cy@agency.example", "cy@agency.example", "00u1"), convert},
 	} {
 		t.Run(name, func(t *testing.T) {
-			env := newJustInTimeEnv(t, levels.Max)
+			env := newJustInTimeEnv(t)
 			test.prepare(env)
 			wantConflict(t, env.tryCreateUser(t, test.body), test.detail)
 			if count := env.list(t, scim.Users, "").TotalResults; count != 0 {
@@ -163,7 +162,7 @@ func TestCreateUser_takesOverNoUserInDoubt(t *testing.T) {
 }
 
 func TestCreateUser_takesOverNobodyByAnAlias(t *testing.T) {
-	env := newJustInTimeEnv(t, levels.Max)
+	env := newJustInTimeEnv(t)
 	ann := env.signInJustInTime(annAddress)
 	bob := strings.Replace(providerUserJSON("bob", "bob@acme.example", "bob"), `"work"}`, `"work"},{"value":"`+annAddress+`"}`, 1)
 	if env.create(t, scim.Users, bob) == ann {
@@ -172,7 +171,7 @@ func TestCreateUser_takesOverNobodyByAnAlias(t *testing.T) {
 }
 
 func TestCreateUser_endsGroupsFromSignInsOnlyIfAnOwnerAllowsIt(t *testing.T) {
-	env := newJustInTimeEnv(t, levels.Max)
+	env := newJustInTimeEnv(t)
 	ann := env.signInJustInTime(annAddress, "staff")
 	for _, body := range []string{annJSON("00u1"), providerUserJSON("alee", annAddress, "alee")} {
 		wantConflict(t, env.tryCreateUser(t, body), "must allow SCIM to take over")
@@ -183,19 +182,9 @@ func TestCreateUser_endsGroupsFromSignInsOnlyIfAnOwnerAllowsIt(t *testing.T) {
 	}
 }
 
-func TestJustInTimeUser_isLeftAloneDuringAnUpgrade(t *testing.T) {
-	env := newJustInTimeEnv(t, levels.V0_41)
-	env.signInJustInTime(annAddress)
-	wantConflict(t, env.tryCreateUser(t, annJSON("00u1")), "Convert to SCIM")
-	other := env.create(t, scim.Users, userJSON("alee"))
-	_, err := env.replace(scim.Users, other, annJSON("00u1"), scim.Conditions{})
-	wantConflict(t, err, "Convert to SCIM")
-	env.wantQuestion(t)
-}
-
 // newEnvWithDuplicate returns a testEnv in which Ann has signed in with her new address before SCIM has renamed her.
 func newEnvWithDuplicate(t *testing.T) (env *testEnv, ann, duplicate string) {
-	env = newJustInTimeEnv(t, levels.Max)
+	env = newJustInTimeEnv(t)
 	return env, env.create(t, scim.Users, annJSON("00u1")), env.signInJustInTime(renamedAddress)
 }
 

@@ -12,9 +12,9 @@ import (
 // requests itself.
 
 // NewReaderActor returns the actor for a reader's requests. The ledger decides whether the reader may write.
-func (e *Engine) NewReaderActor(view *state.View, o *state.Organization, token directory.TokenID, requestID, client string) (Actor, error) {
+func (e *Engine) NewReaderActor(o *state.Organization, token directory.TokenID, requestID, client string) (Actor, error) {
 	actor, err := e.newActor(o)
-	actor.Profile, actor.Token, actor.RequestID, actor.Client, actor.level = directory.ProfileInterop, token, requestID, client, view.Level()
+	actor.Profile, actor.Token, actor.RequestID, actor.Client = directory.ProfileInterop, token, requestID, client
 	return actor, err
 }
 
@@ -40,7 +40,7 @@ func (e *Engine) Adopt(ctx context.Context, a Actor, user *directory.User, exter
 	if r.note.Changes, err = findChangedAttributes(a.types.byKind[Users], current, next); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(r.note.Changes, user.IsActiveAtSource(), active)
+	r.note.Changes = withStatusTransition(r.note.Changes, user.IsActiveAtSource(), active)
 	_, err = r.propose(ctx, &command.ReplaceUser{ID: user.ID, ExpectVersion: user.Version, UserFields: fields, Adopt: true})
 	return Response{Status: statusNoContent}, err
 }

@@ -71,7 +71,7 @@ func (r *request) addQuirksToSyncNote() {
 	r.note.Quirks, r.note.Ignored = nil, nil
 	for _, u := range r.quirks {
 		r.note.Quirks = appendUnique(r.note.Quirks, u.Name())
-		if u.IgnoresInput() && r.level >= command.Level3 {
+		if u.IgnoresInput() {
 			r.note.Ignored = appendUnique(r.note.Ignored, u.Path)
 		}
 	}
@@ -97,7 +97,7 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	if !ok {
 		return view{}, unauthenticatedError("")
 	}
-	r.lastOrganization, r.level = o, v.Level()
+	r.lastOrganization = o
 	t, err := r.sharedState.types.get(o)
 	if err == nil {
 		r.lastTypes = t

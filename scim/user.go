@@ -174,7 +174,7 @@ func (r *request) resolveCreateConflict(
 	if err := r.claimResource(ctx, v.Organization, userRecord(existing)); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(nil, existing.IsActiveAtSource(), fields.Active)
+	r.note.Changes = withStatusTransition(nil, existing.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{
 		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: existing.Source != directory.SourceSCIM,
 	})
@@ -207,12 +207,8 @@ func (r *request) findUserToReuse(o *state.Organization, fields *command.UserFie
 	return nil, nil
 }
 
-// withStatusTransition adds a change of the user's status to the changed attributes. Below level 12 it does not, because an
-// older node would return the transition as the name of an attribute.
-func (r *request) withStatusTransition(attributes []string, wasActive, isActive bool) []string {
-	if r.level < command.Level12 {
-		return attributes
-	}
+// withStatusTransition adds a change of the user's status to the changed attributes.
+func withStatusTransition(attributes []string, wasActive, isActive bool) []string {
 	return directory.WithTransition(attributes, directory.StatusTransition(wasActive, isActive))
 }
 
@@ -241,7 +237,7 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 	if r.note.Changes, err = findChangedAttributes(v.types.byKind[Users], current, o); err != nil {
 		return Response{}, err
 	}
-	r.note.Changes = r.withStatusTransition(r.note.Changes, current.user.IsActiveAtSource(), fields.Active)
+	r.note.Changes = withStatusTransition(r.note.Changes, current.user.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: current.id, ExpectVersion: current.version, UserFields: fields})
 	if err != nil {
 		return Response{}, r.explainFailedRename(ctx, v.Organization, current.user, &fields, err)

@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/service/ledger"
@@ -38,7 +39,7 @@ func teamID(i int) directory.TeamID { return directory.TeamID(fmt.Sprintf("%032x
 
 // newBenchLedger returns a ledger with the benchmark organization in auto mode.
 func newBenchLedger(b *testing.B) *fsmtest.Ledger {
-	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, command.Level4)
+	l := fsmtest.New(b, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max)
 	l.MustApply(acme, &command.CreateOrganization{})
 	for i := range benchUsers {
 		name := fmt.Sprintf("firstname.lastname.%d@customer.example", i)

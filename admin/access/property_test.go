@@ -319,8 +319,13 @@ func TestPutAccess_canBeUndone(t *testing.T) {
 		if changed = dryRunAll(r.FSM.View(), next, undo); changed == nil {
 			r.Fatal("restoring the previous settings was rejected")
 		}
-		r.wantEqual("access after changing and restoring the settings", deriveAllAccess(changed, r.now()),
-			deriveAllAccess(o, r.now()))
+		got, want := deriveAllAccess(changed, r.now()), deriveAllAccess(o, r.now())
+		for _, spec := range slices.Concat(slices.Collect(maps.Values(got)), slices.Collect(maps.Values(want))) {
+			for id, team := range spec.teams { // A team keeps the name that automatic mode gave it in between.
+				spec.teams[id] = teamMembership{role: team.role}
+			}
+		}
+		r.wantEqual("access after changing and restoring the settings", got, want)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -21,7 +22,7 @@ type randomOrg struct {
 }
 
 func newRandomOrg(t *testing.T, seed uint64) *randomOrg {
-	r := &randomOrg{newScenarioRunner(t, command.Level4), rand.New(rand.NewPCG(seed, 3))}
+	r := &randomOrg{newScenarioRunner(t, levels.Max), rand.New(rand.NewPCG(seed, 3))}
 	for i := range 12 {
 		r.createUser(fmt.Sprint("person", i), directory.Source(1+r.IntN(20)/14)) // mostly SCIM users, some invited
 	}

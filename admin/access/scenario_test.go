@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
 // scenarios describes in plain language how users get teams and roles. Ada, Bob and Cleo are provisioned by the
@@ -292,12 +292,12 @@ var scenarios = []struct {
 func TestScenarios(t *testing.T) {
 	for _, scenario := range scenarios {
 		t.Run(scenario.rule, func(t *testing.T) {
-			newScenarioRunner(t, command.Level4).runScenario(scenario.steps, scenario.want)
+			newScenarioRunner(t, levels.Max).runScenario(scenario.steps, scenario.want)
 		})
 	}
 }
 
-// Upgrading the ledger to level 4 does not change any user's access.
+// Upgrading a ledger from before teams does not change any user's access.
 func TestScenarios_upgradePreservesAccess(t *testing.T) {
 	const steps = `
 		the provider makes group Sales of Ada and Bob and Dan
@@ -305,7 +305,7 @@ func TestScenarios_upgradePreservesAccess(t *testing.T) {
 		Ada is taken from the provider
 		the provider takes Ada out of group Design`
 	const want = "Ada: member of Sales; Bob: member of Sales; Dan: member of Sales"
-	s := newScenarioRunner(t, command.Level3)
+	s := newScenarioRunner(t, levels.V0_2)
 	s.runScenario(steps, want)
 	s.runScenario("the region is upgraded", want)
 	s.runScenario("the provider takes Ada and Bob and Dan out of group Sales", "Ada: member of Sales; Dan: member of Sales")

@@ -13,6 +13,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -44,7 +45,7 @@ func newScenarioRunner(t *testing.T, level uint64) *scenarioRunner {
 	}
 	s.createUser("Dan", directory.SourceInvited)
 	s.createUser("Rita", directory.SourceRoot)
-	if level >= command.Level4 {
+	if level >= levels.V0_5 {
 		s.MustApply("", &command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing"}})
 	}
 	return s
@@ -210,7 +211,7 @@ var sentences = []struct {
 	}},
 	{
 		`the region is upgraded`,
-		func(s *scenarioRunner, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: command.Level4}) },
+		func(s *scenarioRunner, _ ...string) { s.MustApply("", &command.RaiseLevel{Level: levels.Max}) },
 	},
 	{`team (\w+) is the one that was (\w+)`, func(s *scenarioRunner, w ...string) {
 		if now := s.findTeams(w[0]); len(now) != 1 || now[0].ID != s.teams[w[1]] {

@@ -166,7 +166,8 @@ var Steps = map[string]StepFunc{
 // NewDeps returns the admin service dependencies that the harness uses. The DNS resolver is left unset.
 func NewDeps(t testing.TB, h *Harness) admin.Deps {
 	return admin.Deps{
-		Proposer: h.Ledger, Viewer: h.Ledger, Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
+		Proposer: admintest.ReleaseLedger{Ledger: h.Ledger}, Viewer: h.Ledger,
+		Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
 		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.AllowLoopbackOnly(t)}),
 		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, TryStep: fsm.DryRunImportStep, LocksOut: oidc.WouldLockOut,

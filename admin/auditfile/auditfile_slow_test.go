@@ -11,11 +11,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // A log that the ledger has pruned must pass verification, even if it began before hash chains and has erased values.
 func TestVerifyContinuity_acceptsPruningByLedger(t *testing.T) {
-	l := newLedgerWithUser(t, command.Level16)
+	l := newLedgerWithUser(t, levels.V0_19)
 	renames := 0
 	rename := func(n int) {
 		l.MustApplyMany("acme", n, func(int) command.Payload {
@@ -40,16 +41,16 @@ func TestVerifyContinuity_acceptsPruningByLedger(t *testing.T) {
 	}
 	sweep := func(after time.Duration) {
 		for l.Advance(after); l.FSM.View().HasExpiredRecords(directory.Time(l.Now().UnixMicro())); {
-			l.MustApply("", &command.RaiseLevel{Level: command.Level17})
+			l.MustApply("", &command.RaiseLevel{Level: levels.Max})
 		}
 	}
 	rename(100)
 	earlier = mustEncode(t, readAuditRows(t, l)...)
 	rename(directory.MaxAuditRows - 96)
-	expect("level 16", Pruning{5, 5})
+	expect("as v0.19 prunes", Pruning{5, 5})
 
 	rename(3)
-	l.MustApply("", &command.RaiseLevel{Level: command.Level17})
+	l.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	rename(40)
 	l.MustApply("acme", &command.CreateUser{ID: "bob", Source: directory.SourceInvited, UserFields: command.UserFields{
 		Active: true, UserName: "bob@acme.example", UserNameKey: "bob@acme.example", Attributes: "{}",

@@ -161,7 +161,7 @@ const ann = "ann@acme.example"
 
 // newLedgerWithUser returns a ledger with the user ann, in an organization that was created before hash chains.
 func newLedgerWithUser(t *testing.T, level uint64) *fsmtest.Ledger {
-	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, command.Level6)
+	l := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, levels.V0_5)
 	l.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme"}})
 	l.MustApply("", &command.RaiseLevel{Level: level})
 	l.MustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceInvited, UserFields: command.UserFields{

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -21,7 +20,7 @@ const WarningCertificateRemoved = "certificate_removed"
 // carryOverCertificates adds the certificates that the caller wants to keep to a loaded registration, and returns the discovery
 // result with the warnings that then apply. The active connection and the draft, a request that is being edited, may be nil.
 func (s *Service) carryOverCertificates(
-	ctx context.Context, r *registration, loaded *api.Discovery, active, draft *directory.Connection,
+	r *registration, loaded *api.Discovery, active, draft *directory.Connection,
 ) (*api.Discovery, error) {
 	// The draft comes first, so that an edit does not bring back a certificate that the request removes.
 	earlier := slices.DeleteFunc([]*directory.Connection{draft, active}, func(c *directory.Connection) bool {
@@ -31,7 +30,7 @@ func (s *Service) carryOverCertificates(
 		return loaded, nil
 	}
 	if r.SAML.MetadataURL == "" {
-		if err := s.keepCertificates(ctx, r, earlier); err != nil {
+		if err := keepCertificates(r, earlier); err != nil {
 			return nil, err
 		}
 	}
@@ -51,7 +50,7 @@ func (r *registration) hasSAMLProviderOf(c *directory.Connection) bool {
 
 // keepCertificates adds the signers of the first connection to a registration, if the caller asks for it, and marks them as kept.
 // A certificate that the caller has entered again stays marked, because clients send back what they have read.
-func (s *Service) keepCertificates(ctx context.Context, r *registration, earlier []*directory.Connection) error {
+func keepCertificates(r *registration, earlier []*directory.Connection) error {
 	var kept, superseded []string
 	if r.samlSource.KeepCertificates {
 		kept, superseded = findRemovedSigners(&earlier[0].SAML, &r.SAML), findSupersededSigners(&earlier[0].SAML, &r.SAML)
@@ -67,14 +66,10 @@ func (s *Service) keepCertificates(ctx context.Context, r *registration, earlier
 	if len(stillKept) < len(entered) { // Otherwise, the identity provider has gone back to them.
 		kept = append(kept, stillKept...)
 	}
-	if len(kept) == 0 {
-		return nil
-	}
-	view, err := s.Viewer.View(ctx, state.Confirmed())
-	if err == nil && view.Level() >= levels.V0_42 { // During an upgrade, the certificates are kept without a mark.
+	if len(kept) > 0 {
 		r.SAML.KeptCertificates = slices.Sorted(slices.Values(collections.Map(kept, directory.CertificateFingerprint)))
 	}
-	return err
+	return nil
 }
 
 // findRemovedSigners returns the signers that a change would remove.

@@ -215,7 +215,7 @@ func (s *Service) PutConnection(ctx context.Context, call api.Call, in api.NewCo
 	var discovery *api.Discovery
 	replace := func(o *state.Organization, next *directory.Connection) (err error) {
 		r := r // A retry must start from the input again.
-		if discovery, err = s.carryOverCertificates(ctx, &r, loaded, next, nil); err != nil {
+		if discovery, err = s.carryOverCertificates(&r, loaded, next, nil); err != nil {
 			return err
 		}
 		if err := s.resolveAssertionIssuer(ctx, &r, next.AssertionIssuer); err != nil {

@@ -12,7 +12,6 @@ import (
 	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -35,10 +34,9 @@ type connectionRequestFields struct {
 	clearSecretExpiry    bool
 
 	// current holds the settings that were active when the input was received. It is used to tell which fields the
-	// request changes, and is nil if the ledger's level does not support that.
+	// request changes.
 	current *directory.ConnectionRequestChoices
-	level   uint64 // of the ledger, when the input was received
-	// provider is the connection's ProviderFingerprint when the input was received. It is empty below level 15.
+	// provider is the connection's ProviderFingerprint when the input was received.
 	provider string
 }
 
@@ -279,13 +277,8 @@ func (s *Service) prepareRequest(
 		return nil, nil, err
 	}
 	in := fromAPIRequestFields(&merged)
-	if in.level = view.Level(); in.level >= command.Level6 {
-		in.current = current
-	}
 	active, _ := o.Connection(old.Connection)
-	if in.level >= command.Level15 {
-		in.provider = active.ProviderFingerprint()
-	}
+	in.current, in.provider = current, active.ProviderFingerprint()
 	in.keepNameIfUnchanged(o, old, current)
 	if err := checkPlanAllowsSCIM(view, o, in.directorySync); err != nil {
 		return nil, nil, err
@@ -297,7 +290,7 @@ func (s *Service) prepareRequest(
 	if err != nil {
 		return nil, nil, err
 	}
-	if discovery, err = s.carryOverCertificates(ctx, &in.registration, discovery, active, old.ToConnection()); err != nil {
+	if discovery, err = s.carryOverCertificates(&in.registration, discovery, active, old.ToConnection()); err != nil {
 		return nil, nil, err
 	}
 	if err := in.checkCanClearSecretExpiry(call, o, old); err != nil {
@@ -437,15 +430,9 @@ func (s *Service) writeConnectionRequest(
 	if err != nil {
 		return err
 	}
-	if in.current != nil {
-		choices.MarkUnchanged(in.current)
-	}
-	if in.level >= levels.V0_19 {
-		choices.MarkUnchangedCertificates(in.current)
-	}
-	if in.level >= command.Level15 {
-		choices.ListChangedFields(in.current)
-	}
+	choices.MarkUnchanged(in.current)
+	choices.MarkUnchangedCertificates(in.current)
+	choices.ListChangedFields(in.current)
 	_, err = s.Propose(ctx, call, &command.PutConnectionRequest{
 		ID: old.ID, ExpectVersion: old.Version, Connection: old.Connection, ConnectionRequestChoices: choices,
 		ExpectProvider: in.provider,
@@ -463,7 +450,7 @@ func (s *Service) sealRequestChoices(
 	choices = in.toRequestChoices()
 	if in.IsSAML() {
 		choices.ClientID = old.Connection.SAMLClientID() // the ID may have been replaced since the provider was loaded
-		if in.current != nil && in.current.IsSAML() {
+		if in.current.IsSAML() {
 			return choices, nil // the connection keeps its key
 		}
 	}

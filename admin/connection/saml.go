@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -108,9 +107,6 @@ func (s *Service) loadSAMLProvider(ctx context.Context, r *registration, id dire
 	if len(provider.EntityID) > maxIssuer || directory.ValidateText(field, provider.EntityID) != nil {
 		return nil, directory.Errorf(directory.KindInvalid, field, "the entity ID must be at most %d characters on one line", maxIssuer)
 	}
-	if err := s.checkNodesCanRead(ctx, field, provider.Certificates); err != nil {
-		return nil, err
-	}
 	if r.samlSource.Metadata == "" {
 		r.SAML.MetadataURL = r.samlSource.MetadataURL
 	}
@@ -124,19 +120,6 @@ func (s *Service) loadSAMLProvider(ctx context.Context, r *registration, id dire
 		Metadata: api.Metadata{Issuer: provider.EntityID, AuthorizationEndpoint: provider.SSOURL},
 		Warnings: collectSAMLWarnings(&provider, &r.SAML, s.deps.Now()),
 	}, nil
-}
-
-// checkNodesCanRead rejects certificates that would stop all sign-ins on a node of the previous release.
-func (s *Service) checkNodesCanRead(ctx context.Context, field string, certificates []string) error {
-	unsupported := saml.CheckSerialNumbers(certificates)
-	if unsupported == nil {
-		return nil
-	}
-	view, err := s.Viewer.View(ctx, state.Confirmed())
-	if err == nil && view.Level() < command.Level15 {
-		return directory.Errorf(directory.KindInvalid, field, "%s", unsupported)
-	}
-	return err
 }
 
 const warningCertificateExpired = "certificate_expired"
@@ -261,7 +244,7 @@ func (s *Service) updateSAMLMetadata(ctx context.Context, call api.Call, in api.
 				"the metadata has the entity ID %q instead of %q. To use another identity provider, change the connection",
 				r.Issuer, next.Issuer)
 		}
-		if discovery, err = s.carryOverCertificates(ctx, &r, discovery, next, nil); err != nil {
+		if discovery, err = s.carryOverCertificates(&r, discovery, next, nil); err != nil {
 			return withoutSAMLPrefix(err)
 		}
 		next.SAML = r.SAML

@@ -106,7 +106,7 @@ func TestGroupClaim_setupLinkCannotChangeRequestedClaim(t *testing.T) {
 		parseRequestPatch[api.ConnectionRequestEdit](t, `{"groups":{"claim":"roles"}}`))
 }
 
-// A node of the previous release must be able to write the same bytes.
+// Stored requests have these bits.
 func TestConnectionRequest_withoutSAMLMarksOnlyReleasedSettings(t *testing.T) {
 	current := directory.CurrentChoices(nil, new(directory.Organization))
 	request := *current

@@ -6,7 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -32,7 +31,7 @@ func (s *Sandbox) prepareTest(ctx context.Context, call api.Call) {
 	} else if request.State == directory.ConnectionRequestActive {
 		s.prepareConnectionTest(o, request.Connection)
 	}
-	if !isPending || s.Current().Level() < command.Level11 {
+	if !isPending {
 		return
 	}
 	s.version, s.record = request.Version, &command.RecordTestSignIn{ID: request.ID, ExpectVersion: request.Version}
@@ -53,7 +52,7 @@ func (s *Sandbox) prepareTest(ctx context.Context, call api.Call) {
 func (s *Sandbox) prepareConnectionTest(o *state.Organization, id directory.ConnectionID) {
 	// Once there are users, such as imported ones, an account that matches none of them is a failure.
 	s.awaitsUsers = s.awaitsUsers && o.UserCount(directory.SourceInvited)+o.UserCount(directory.SourceJIT) == 0
-	if c, ok := o.Connection(id); ok && s.Current().Level() >= levels.V0_42 {
+	if c, ok := o.Connection(id); ok {
 		s.version, s.record = c.Version, &command.RecordConnectionTest{Connection: id, ExpectVersion: c.Version}
 	}
 }

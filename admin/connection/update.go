@@ -68,7 +68,7 @@ func (s *Service) applyUpdate(
 	if providerSourceOf(in.Registration) == providerSourceOf(toAPIRegistration(old)) {
 		err = r.keepProvider(old)
 	} else if discovery, err = s.loadProvider(ctx, &r, old.ID); err == nil {
-		discovery, err = s.carryOverCertificates(ctx, &r, discovery, old, nil)
+		discovery, err = s.carryOverCertificates(&r, discovery, old, nil)
 	}
 	if err != nil {
 		return nil, nil, err

@@ -69,7 +69,7 @@ func (p *Part) confirmUser(user *directory.User, r *personRow, ids []providerID)
 	if user.UserNameKey == r.UserNameKey && directory.EmailDomain(r.UserNameKey) != "" {
 		address = r.UserNameKey
 	}
-	// An unknown ID may be an erased holder's, because an erasure below level 23 forgot the accounts, and some are never linked.
+	// An unknown ID may be an erased holder's, because some accounts are never linked.
 	hadErasedHolder := slices.ContainsFunc(r.names(), func(name string) bool { return p.Draft.fork.WasNameErased(p.Organization, name) })
 	var asked []providerID
 	var others []directory.ResourceID

@@ -163,8 +163,6 @@ func (p *Part) createUser(r *personRow) (*directory.User, error) {
 	switch {
 	case r.UserName == "":
 		return nil, conflictErrorf("the row has no email address, and no existing user has this ID")
-	case r.isUnverified() && p.Draft.fork.Level() < command.Level10:
-		return nil, conflictErrorf("cannot import an unverified email address until all nodes run this release; retry after the upgrade")
 	case r.SCIMID != "":
 		cmd.Source = directory.SourceSCIM
 	case o.Record().AccountKind(r.UserNameKey) != directory.AccountNone:

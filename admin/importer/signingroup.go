@@ -6,7 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/oidc/match"
@@ -17,8 +16,6 @@ import (
 func (p *Part) findOrCreateSignInGroup(in *api.ImportTeam, _ *command.GroupFields, row *api.ImportOutcome) (teamIDs, error) {
 	connection, ok := p.findConnection(api.ImportAccount{Issuer: in.SignInGroup.Issuer, ClientID: in.SignInGroup.ClientID})
 	switch {
-	case p.Draft.fork.Level() < levels.V0_42:
-		return teamIDs{}, conflictErrorf("cannot import groups from sign-ins until all nodes run this release; retry after the upgrade")
 	case !ok:
 		return teamIDs{}, conflictErrorf("the team is a group of a connection that was not imported")
 	case connection.Groups.Name != in.SignInGroup.Claim:

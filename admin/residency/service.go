@@ -123,7 +123,7 @@ func (s *Service) collectNodeReports(ctx context.Context) []api.NodeReport {
 		wg.Go(func() {
 			report, err := s.fetchNodeReport(ctx, member)
 			if err != nil {
-				report = api.NodeReport{Problem: "the node is not responding or is running an older release"}
+				report = api.NodeReport{Problem: "the node is not responding"}
 			}
 			report.Node, report.Address = member.Node, member.Address
 			reports[i] = report

@@ -191,16 +191,11 @@ func (s *Service) readNextEvents(
 // acknowledge records the delivery attempts, the webhook's position and its Retry-After deadline in the ledger. If this
 // write is lost, the same events are sent again.
 func (s *Service) acknowledge(ctx context.Context, w *directory.Webhook, ack *command.AckWebhook, expedited *expediteState) {
-	if view, err := s.Viewer.View(ctx, state.Local()); err == nil && view.Level() >= command.Level6 &&
-		expedited.isThrottled(s.Now()) {
+	if expedited.isThrottled(s.Now()) {
 		ack.Resume = expedited.retryAt
 	}
-	_, _ = s.Propose(ctx, newSenderCall(w), ack)
-}
-
-// newSenderCall returns the call with which the region records a webhook's progress.
-func newSenderCall(w *directory.Webhook) api.Call {
-	return api.Call{Caller: api.Caller{Actor: directory.ActorRegion}, Organization: string(w.Organization)}
+	call := api.Call{Caller: api.Caller{Actor: directory.ActorRegion}, Organization: string(w.Organization)}
+	_, _ = s.Propose(ctx, call, ack)
 }
 
 func (s *Service) timestamp() directory.Time { return directory.Time(s.Now().UnixMicro()) }

@@ -1,7 +1,5 @@
 package directory
 
-import "slices"
-
 // GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID, and to accounts by a hash, so an erasure
 // leaves nothing in it.
 type GoogleReport struct {
@@ -35,17 +33,6 @@ const MaxGoogleHeld = 50_000
 type GoogleError struct {
 	Status uint16 // 0 if there was no response
 	Reason string
-}
-
-// WithoutLevel25 returns the report without what earlier levels cannot store.
-func (r GoogleReport) WithoutLevel25() GoogleReport {
-	r.Held, r.IsMassRemoval, r.Findings[FoundMatched] = nil, false, GoogleFindings{}
-	r.Error, r.Administrator, r.Root = GoogleError{}, "", GoogleRoot{}
-	for kind, found := range r.Findings {
-		ids := slices.DeleteFunc(slices.Clone(found.IDs), func(id string) bool { return id == "" })
-		r.Findings[kind] = GoogleFindings{Count: found.Count, IDs: ids}
-	}
-	return r
 }
 
 // GoogleFailure says why a run was incomplete. The values are stored and must not be renumbered.

@@ -9,7 +9,7 @@ type Diagnostics struct {
 	Cluster string            `json:"cluster" doc:"The ID that tells the cluster apart from others, including those in the same region."`
 	Founded *time.Time        `json:"founded_at,omitempty" doc:"When the region was founded. Omitted if unknown."`
 	Nodes   []NodeDiagnostics `json:"nodes" doc:"The nodes that responded."`
-	Silent  []string          `json:"silent,omitempty" doc:"The nodes that did not respond, or that run an older release."`
+	Silent  []string          `json:"silent,omitempty" doc:"The nodes that did not respond."`
 
 	SecretKeys []string `json:"secret_keys,omitempty" doc:"The IDs of the keys with which the stored secrets are encrypted."`
 	LegacyKeys int      `json:"legacy_keys,omitempty" doc:"The number of connections that still have the key of an earlier system."`

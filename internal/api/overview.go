@@ -20,7 +20,7 @@ type Counts struct {
 
 // Activity holds an organization's daily numbers of sign-ins and SCIM requests.
 type Activity struct {
-	Since *time.Time    `json:"counted_since" doc:"When counting began. Null while a node of the region runs v0.11 or earlier."`
+	Since *time.Time    `json:"counted_since" doc:"When counting began."`
 	Days  []ActivityDay `json:"days" doc:"The last 30 days, oldest first."`
 }
 

@@ -281,8 +281,8 @@ func (e *exporter) listPages(ctx context.Context, o api.Spec) iter.Seq2[[]ordere
 }
 
 // fetchPage returns one page of a list, and reports whether it includes the details of its rows. If the request for the
-// details fails, fetchPage requests the page without them: an older node rejects the parameter, and the details can make
-// a response too large. The next page tries again, because it may be smaller or reach another node.
+// details fails, fetchPage requests the page without them, because they can make a response too large. The next page
+// tries again, because it may be smaller.
 func (e *exporter) fetchPage(ctx context.Context, o api.Spec, paging api.Paging) (page orderedObject, detailed bool, err error) {
 	if query := queryWithDetails(o, paging); query != nil && e.source.Get(ctx, o, "", query, &page) == nil {
 		return page, true, nil

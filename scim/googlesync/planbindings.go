@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/google"
 	"domicile/oidc/match"
 )
@@ -18,7 +17,7 @@ const questionRefresh = directory.Time(7 * 24 * time.Hour / time.Microsecond)
 // matchByAddress pairs the accounts that only an address connects with exactly one user. A first plan shows these matches, and the
 // run after its approval binds those that it showed.
 func (p *planner) matchByAddress() {
-	if !p.canStoreBindings() || p.sync.Started && !p.isPlanApproved() {
+	if p.sync.Started && !p.isPlanApproved() {
 		return
 	}
 	accounts, claims := p.unboundAccounts(), map[directory.ResourceID]int{}
@@ -58,12 +57,10 @@ func (p *planner) isOwnerElsewhere(user *directory.User) bool {
 	return false
 }
 
-func (s snapshot) canStoreBindings() bool { return s.view.Level() >= levels.V0_42 }
-
 // planBindings stores the bindings that the ledger lacks.
 func (p *planner) planBindings() {
 	for _, id := range slices.Sorted(maps.Keys(p.users)) {
-		if _, isStored := p.o.GoogleBinding(id); !isStored && p.canStoreBindings() {
+		if _, isStored := p.o.GoogleBinding(id); !isStored {
 			p.bindings = append(p.bindings, directory.GoogleBinding{Account: id, User: p.users[id].ID})
 		}
 	}
@@ -110,7 +107,7 @@ func (p *planner) isStillNeeded(hold *directory.Hold) bool {
 // ask leaves the open question of a sign-in as it is, because its answer binds the account too.
 func (p *planner) ask(account *google.User, users []*directory.User) {
 	connection := p.o.GoogleConnection()
-	if connection == nil || !p.canStoreBindings() {
+	if connection == nil {
 		return
 	}
 	question := command.HoldSignIn{

@@ -93,7 +93,7 @@ func (p *planner) hold(removals []step) (held, rest []step) {
 		return !isApproved(s, member) && (isTooMany(s, member) || p.deselectsOwner(s))
 	}
 	held, rest = split(removals, waits)
-	// A report lacks its keys below level 25, and some of them above their limit. The plan's ID then stands for them.
+	// A report from before v0.42 lacks its keys, and any report lacks those above their limit. The plan's ID then stands for them.
 	if p.identify(removals) == p.sync.Approved {
 		return nil, removals
 	}

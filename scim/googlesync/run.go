@@ -61,9 +61,6 @@ func (s *Service) Sync(ctx context.Context, org directory.OrganizationID) error 
 		r.logFailure(ctx)
 		r.noteAdministrator(ctx)
 		r.report.Findings = r.findings.byKind
-		if !r.canStoreBindings() {
-			r.report = r.report.WithoutLevel25()
-		}
 		err = r.propose(ctx, &command.ReportGoogleRun{ExpectVersion: r.version, GoogleReport: r.report})
 	}
 	if errors.Is(err, errSuperseded) {
@@ -207,7 +204,7 @@ func (r *run) begin(ctx context.Context, p *plan) (err error) {
 	for batch := range slices.Chunk(p.questions, questionsPerCommand) {
 		commands = append(commands, &command.BeginGoogleRun{Questions: batch})
 	}
-	if len(p.unapproved) > 0 && r.canStoreBindings() {
+	if len(p.unapproved) > 0 {
 		commands = append(commands, &command.BeginGoogleRun{Removed: p.unapproved})
 	}
 	if len(commands) == 0 && !r.hasBegun {
@@ -220,7 +217,7 @@ func (r *run) begin(ctx context.Context, p *plan) (err error) {
 		}
 	}
 	r.hasBegun = true
-	r.actor, err = r.SCIM.NewReaderActor(r.view, r.o, directory.GoogleToken, r.id, "Google Workspace")
+	r.actor, err = r.SCIM.NewReaderActor(r.o, directory.GoogleToken, r.id, "Google Workspace")
 	return err
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/google"
@@ -104,9 +103,6 @@ func (s *Service) PrepareConsent(ctx context.Context, call api.Call) (*directory
 	if err := checkAvailable(view, o); err != nil {
 		return nil, err
 	}
-	if view.Level() < command.Level20 {
-		return nil, directory.Errorf(directory.KindConflict, "", "Google Workspace can be connected once every node has been upgraded")
-	}
 	var consent directory.GoogleConsent
 	if sync, ok := o.GoogleSync(); ok {
 		consent = sync.GoogleConsent
@@ -159,12 +155,11 @@ func (s *Service) Connect(ctx context.Context, call api.Call, consent Consent) e
 	if err != nil {
 		return explainGoogleError(err)
 	}
-	stored := directory.GoogleConsent{Connection: c.ID, ClientID: c.ClientID, Customer: administrator.CustomerID}
-	if view.Level() >= levels.V0_42 {
-		stored.Administrator = directory.Fold(administrator.PrimaryEmail)
-		if consent.Lifetime > 0 {
-			stored.Expires = s.now() + directory.Time(consent.Lifetime.Microseconds())
-		}
+	stored := directory.GoogleConsent{
+		Connection: c.ID, ClientID: c.ClientID, Customer: administrator.CustomerID, Administrator: directory.Fold(administrator.PrimaryEmail),
+	}
+	if consent.Lifetime > 0 {
+		stored.Expires = s.now() + directory.Time(consent.Lifetime.Microseconds())
 	}
 	if stored.Token, err = s.Keyring.Seal(s.sealScope(org.ID, directory.GoogleSecretRow), consent.RefreshToken); err == nil {
 		_, err = s.Propose(ctx, call, &command.ConnectGoogle{GoogleConsent: stored})

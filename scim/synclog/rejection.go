@@ -41,7 +41,7 @@ func (r *Recorder) RecordRejection(view *state.View, org directory.OrganizationI
 		label, key.credential = labelRetired, credential
 	}
 	r.metrics.rejected.WithLabelValues(label).Inc()
-	if !exists || view.Level() < command.Level18 || label == labelUnknown && o.SyncContact().AwaitedSince == 0 {
+	if !exists || label == labelUnknown && o.SyncContact().AwaitedSince == 0 {
 		return
 	}
 	r.mu.Lock()

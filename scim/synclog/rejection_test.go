@@ -6,8 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/state"
 )
 
 func TestRecordRejection_writesOnceAtFirstAndThenOncePerCycle(t *testing.T) {
@@ -63,17 +61,5 @@ func TestExpediteTokenUse_reportsActiveTokenWithTheNextTick(t *testing.T) {
 		if wrote := len(r.takeCommands()) == 1; wrote != expedite {
 			t.Errorf("use %d: wrote %t, want %t", i, wrote, expedite)
 		}
-	}
-}
-
-// A command that waits for a level would hold up the sync log during an upgrade.
-func TestRecordRejection_writesNothingBelowLevel18(t *testing.T) {
-	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, command.Level17)
-	ledger.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme"}})
-	ledger.MustApply("acme", &command.CreateToken{Tokens: []command.NewToken{{ID: "new", Hash: directory.Hash{2}}}})
-	r := NewRecorder(ledger, ledger.Now, nil)
-	r.RecordRejection(ledger.FSM.View(), "acme", directory.Hash{9})
-	if len(r.rejections) != 0 {
-		t.Errorf("buffered %v", r.rejections)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
@@ -18,7 +17,7 @@ import (
 type Ledger struct {
 	Proposer command.Proposer
 	Viewer   state.Viewer
-	Try      DryRunFunc // required for previews, and for checking that a command does not change owners
+	Try      DryRunFunc // required for previews
 	// RefusesGrowth reports whether the region has no memory to spare. It may be nil.
 	RefusesGrowth func() bool
 }
@@ -109,21 +108,14 @@ func (l Ledger) ProposeWithSyncNote(
 	return l.ProposeTransition(ctx, call, method, "", p)
 }
 
-// ProposeTransition is like ProposeWithSyncNote, but also records a user's new status or source. Below level 12 it omits
-// the transition, because an older node would return it as the name of an attribute.
+// ProposeTransition is like ProposeWithSyncNote, but also records a user's new status or source.
 func (l Ledger) ProposeTransition(
 	ctx context.Context, call api.Call, method directory.SyncMethod, t directory.SyncTransition, p command.Payload,
 ) (command.Result, error) {
 	c := newCommand(call, p)
 	c.Note = &directory.SyncNote{Method: method, Request: telemetry.RequestID(ctx)}
 	if t != "" {
-		view, err := l.Viewer.View(ctx, state.Local())
-		if err != nil {
-			return command.Result{}, err
-		}
-		if view.Level() >= command.Level12 {
-			c.Note.Changes = directory.WithTransition(nil, t)
-		}
+		c.Note.Changes = directory.WithTransition(nil, t)
 	}
 	return l.ProposeCommand(ctx, c)
 }
@@ -136,17 +128,6 @@ func (l Ledger) Preview(view *state.View, call api.Call, p command.Payload) (*st
 
 // ProposeCommand is like Propose, but takes a complete command.
 func (l Ledger) ProposeCommand(ctx context.Context, c command.Command) (command.Result, error) {
-	if c.ProtectOwners {
-		if err := l.enforceLegacyOwnerProtection(ctx, &c); err != nil {
-			return command.Result{}, err
-		}
-	}
-	if c.Address != "" {
-		// A change must not wait for an upgrade only to record an address.
-		if view, err := l.Viewer.View(ctx, state.Local()); err != nil || view.Level() < levels.V0_42 {
-			c.Address = ""
-		}
-	}
 	result, err := l.Proposer.Propose(ctx, c)
 	if err != nil {
 		return command.Result{}, l.explainConflict(ctx, c, err)
@@ -166,21 +147,6 @@ func (l Ledger) explainConflict(ctx context.Context, c command.Command, err erro
 		return err
 	}
 	return refusal.Because(conflict.Explain(view, c, refusal))
-}
-
-// enforceLegacyOwnerProtection enforces ProtectOwners for ledgers below level 10, which cannot store that flag in the
-// log. It checks the command with a dry run and then clears the flag.
-func (l Ledger) enforceLegacyOwnerProtection(ctx context.Context, c *command.Command) error {
-	view, err := l.Viewer.View(ctx, state.Local())
-	if err == nil && view.Level() >= command.Level10 {
-		return nil
-	}
-	if view, err = l.Viewer.View(ctx, state.Confirmed()); err != nil || view.Level() >= command.Level10 {
-		return err
-	}
-	result, _ := l.Try(view, *c)
-	c.ProtectOwners = false
-	return result.Err()
 }
 
 // RetryIfStale calls the given function up to maxAttempts times, retrying on KindStale errors. The function must read a

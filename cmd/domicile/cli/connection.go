@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"reflect"
 	"strings"
@@ -64,11 +63,7 @@ func newConnectionCommand() *cobra.Command {
 func newConnectionListCommand(res resource[api.Connection]) *cobra.Command {
 	list := api.Do.ListConnections.Spec
 	return newOperationCommand("list", list, "", func(cmd *cobra.Command, args []string, _ any) error {
-		err := res.printList(cmd, list, args, url.Values{"usage": {"true"}}, 0)
-		if errorStatus(err) == http.StatusBadRequest { // A node of v0.19 or earlier rejects the parameter.
-			return res.printList(cmd, list, args, nil, 0)
-		}
-		return err
+		return res.printList(cmd, list, args, url.Values{"usage": {"true"}}, 0)
 	}, "domicile connection list acme")
 }
 

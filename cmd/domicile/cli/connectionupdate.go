@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -85,9 +84,7 @@ func (t *target) completeConnectionArgs(cmd *cobra.Command, args []string) ([]st
 // reviewReplacement lists what 'connection set' resets, and then calls confirmRematch.
 func (t *target) reviewReplacement(cmd *cobra.Command, fields fieldFlags, args []string, body map[string]any) error {
 	preview, err := callOperation(t, cmd, api.Do.PreviewReplaceConnection, args, body)
-	if errorStatus(err) == http.StatusNotFound {
-		return nil // A node of v0.41 has no preview. If the connection is missing, the replacement reports that.
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	if list := listUnspecifiedChanges(cmd, fields, preview.Changes); list != "" {

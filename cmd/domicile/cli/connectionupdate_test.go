@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"net/http"
 	"reflect"
 	"strings"
 	"testing"
@@ -83,18 +82,6 @@ func TestConnectionSet_listsWhatItResetsOnStandardError(t *testing.T) {
 	}
 	if _, stderr := s.runWithSeparateOutputs(set...); stderr != "" {
 		t.Errorf("a repetition warns:\n%s", stderr)
-	}
-}
-
-func TestConnectionSet_worksWithANodeThatHasNoPreview(t *testing.T) {
-	t.Parallel()
-	s, set := newSAMLShell(t)
-	old := s.startProxy(func(_ http.ResponseWriter, r *http.Request) bool {
-		r.URL.Path = strings.Replace(r.URL.Path, "/preview-replace", "/unknown", 1)
-		return false
-	})
-	if err := s.runAgainstURL(t.Context(), old, set...); err != nil || s.onlyConnection("acme").SAML.SignRequests {
-		t.Errorf("the connection was not replaced: %v", err)
 	}
 }
 

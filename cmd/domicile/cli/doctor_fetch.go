@@ -39,9 +39,6 @@ func fetchDoctorReport(ctx context.Context, c *client, recovery *bundle.Recovery
 		requests.Go(func() { r.Recovery.Keyring = fetchReport(ctx, c, api.Do.GetKeyring) })
 	}
 	fetchSettledDiagnostics(ctx, c, r)
-	if r.Diagnostics.Status == http.StatusNotFound {
-		r.Diagnostics.Problem = "the node that responded runs an older release"
-	}
 	if recovery != nil && r.IsForRegion() {
 		withFileToken := *c
 		withFileToken.token = recovery.OperatorToken

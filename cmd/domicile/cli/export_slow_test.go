@@ -13,19 +13,19 @@ import (
 	"testing"
 )
 
-func TestOrgExport_requestsSingleRowsOnlyFromOlderNodes(t *testing.T) {
+func TestOrgExport_requestsSingleRowsOnlyIfAPageWithDetailsFails(t *testing.T) {
 	t.Parallel()
 	s, _ := newShellWithOrganization(t)
 	s.run("user", "give-role", "acme", "p204@acme.example", "administrator")
-	run := func(older bool) (dir string, rowRequests int32) {
+	run := func(failsDetails bool) (dir string, rowRequests int32) {
 		var count atomic.Int32
 		address := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
 			if strings.Contains(r.URL.Path, "/sync-log/") || strings.Contains(r.URL.Path, "/users/") {
 				count.Add(1)
 			}
-			rejected := older && (r.URL.Query().Has("documents") || r.URL.Query().Has("explain_roles"))
+			rejected := failsDetails && (r.URL.Query().Has("documents") || r.URL.Query().Has("explain_roles"))
 			if rejected {
-				http.Error(w, `{"status":400,"detail":"unknown query parameter"}`, http.StatusBadRequest)
+				http.Error(w, `{"status":400,"detail":"the response is too large"}`, http.StatusBadRequest)
 			}
 			return rejected
 		})
@@ -36,14 +36,14 @@ func TestOrgExport_requestsSingleRowsOnlyFromOlderNodes(t *testing.T) {
 		return dir, count.Load()
 	}
 	dir, requests := run(false)
-	olderDir, olderRequests := run(true)
-	if requests != 0 || olderRequests < 205 {
-		t.Errorf("%d requests for single rows, and %d to an older node", requests, olderRequests)
+	fallbackDir, fallbackRequests := run(true)
+	if requests != 0 || fallbackRequests < 205 {
+		t.Errorf("%d requests for single rows, and %d after failures", requests, fallbackRequests)
 	}
 	for _, name := range []string{"users.json", "sync-log.json"} {
 		got := readJSON[json.RawMessage](t, filepath.Join(dir, name))
-		want := readJSON[json.RawMessage](t, filepath.Join(olderDir, name))
-		if name == "users.json" { // A real older node would not name the actors.
+		want := readJSON[json.RawMessage](t, filepath.Join(fallbackDir, name))
+		if name == "users.json" { // Only the response for a single user names the actors.
 			want = regexp.MustCompile(`,\s*"actor_name": "SCIM"`).ReplaceAll(want, nil)
 		}
 		if !slices.Equal(got, want) {

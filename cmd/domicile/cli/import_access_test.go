@@ -10,11 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"domicile/admin/admintest"
 	"domicile/cmd/domicile/node/services"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/saml"
@@ -154,21 +152,6 @@ func TestImport_isIdempotentForUnverifiedUser(t *testing.T) {
 	args := []string{writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\n"), "--organization", "acme"}
 	s.runImport(0, args...)
 	s.runImport(0, args...).assertCounts(t, "people", map[string]int{"unchanged": 1})
-}
-
-func TestImport_rejectsUnverifiedEmailAtOlderLevel(t *testing.T) {
-	t.Parallel()
-	s := newShell(t, func(p *services.Parts) {
-		p.Ledger = fsmtest.New(t, state.Identity{
-			Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster,
-		}, command.Level9)
-	})
-	s.run("org", "create", "acme")
-	report := s.runImport(1,
-		writeFile(t, "t.csv", "email,email_verified\nann@acme.example,false\nbob@acme.example,true\n"),
-		"--organization", "acme")
-	report.assertCounts(t, "people", map[string]int{"created": 1, "refused": 1})
-	report.assertFinding(t, "t.csv:2", "until all nodes")
 }
 
 func TestImport_createsNoConnectionBesideSAML(t *testing.T) {

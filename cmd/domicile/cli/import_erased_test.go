@@ -3,19 +3,15 @@ package cli
 import (
 	"strings"
 	"testing"
-
-	"domicile/admin/admintest"
-	"domicile/cmd/domicile/node/services"
-	"domicile/fsm/command"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/state"
 )
 
+const linkedAnn = "email,ACCOUNT ann@,SAML,ID1a"
+
 // eraseAnnAfterHandover imports Ann with a linked account, gives her address to a new user, and then erases her.
-func (s *shell) eraseAnnAfterHandover() {
+func (s *shell) eraseAnnAfterHandover(table string) {
 	s.t.Helper()
 	s.run("org", "create", "acme")
-	s.importTable(0, "email,ACCOUNT ann@,SAML,ID1a")
+	s.importTable(0, table)
 	leaver := s.getUser("acme", "ann@acme.example").ID
 	s.run("user", "delete", "acme", leaver, "--yes")
 	s.run("user", "invite", "acme", "ann@acme.example", "--no-email", "--confirm")
@@ -24,13 +20,11 @@ func (s *shell) eraseAnnAfterHandover() {
 
 func TestImport_givesNoRoleToTheNextHolderOfAnErasedUsersAddress(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint64{command.Level22, command.Level23} {
-		s := newShell(t, func(p *services.Parts) {
-			p.Ledger = fsmtest.New(t, state.Identity{Region: admintest.Identity.Region, Cluster: admintest.Identity.Cluster}, level)
-		})
-		s.eraseAnnAfterHandover()
-		// Only from level 23 on does an erasure remember the account.
-		reason := map[uint64]string{command.Level22: "Answer in the column same_as", command.Level23: "was erased"}[level]
+	// An erasure can remember only an account that was linked.
+	for leaver, reason := range map[string]string{"email ann@": "Answer in the column same_as", linkedAnn: "was erased"} {
+		s := newShell(t)
+		s.eraseAnnAfterHandover(leaver)
+		s.importTable(0, "email,ACCOUNT bob@,SAML,ID2")
 		s.importTable(1, "email,role,ACCOUNT ann@,owner,SAML,ID1a").assertFinding(t, "t.csv:2", reason)
 		s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
 	}
@@ -39,7 +33,7 @@ func TestImport_givesNoRoleToTheNextHolderOfAnErasedUsersAddress(t *testing.T) {
 func TestImport_recognizesAnErasedUsersAccountUnderAnotherAddress(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	s.eraseAnnAfterHandover()
+	s.eraseAnnAfterHandover(linkedAnn)
 	s.importTable(0, "id,email k1,bob@")
 	for _, table := range []string{
 		"email,ACCOUNT alee@,SAML,ID1a", "email,external_id alee@,ID1a", "email,role,ACCOUNT bob@,owner,SAML,ID1a",

@@ -25,7 +25,6 @@ func (r *importRun) importConnection(o *importfile.Organization, c *importfile.C
 	if r.DryRun && outcome.Outcome == api.ImportCreated {
 		outcome = r.rehearsal.addConnection(c, outcome)
 	}
-	rewordOldOutcome(&outcome)
 	outcome.Notes = completeConnectionNotes(o, c, outcome)
 	if outcome.Connection != nil {
 		r.addConnectionReport(c.Report(o, outcome))

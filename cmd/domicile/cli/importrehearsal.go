@@ -55,10 +55,8 @@ func (r *rehearsal) enter(o *importfile.Organization, outcome api.ImportOutcome)
 
 // addConnection remembers a connection that the region has accepted. It returns the outcome of a real run.
 func (r *rehearsal) addConnection(c *importfile.Connection, outcome api.ImportOutcome) api.ImportOutcome {
-	in, legacy := c.Registration, cmp.Or(c.Legacy, new(api.LegacyChange)).LegacyValues
-	if stored := outcome.Connection; stored != nil { // The region has normalized these values. An older node does not return them.
-		in, legacy = stored.Registration, cmp.Or(stored.Legacy, new(api.Legacy)).LegacyValues
-	}
+	stored := outcome.Connection // The region has normalized its values.
+	in, legacy := stored.Registration, cmp.Or(stored.Legacy, new(api.Legacy)).LegacyValues
 	record := directory.Connection{
 		Issuer: cmp.Or(in.SAML, new(api.SAMLRegistration)).EntityID,
 		Legacy: directory.Legacy{EntityID: legacy.EntityID, RedirectURI: legacy.RedirectURI},

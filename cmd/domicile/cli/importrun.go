@@ -77,26 +77,9 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 // part invalid, sendPart marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun = part.DryRun || r.DryRun
-	if out, err = r.postPart(part); isUnsupportedFieldError(err, newImportField) {
-		out, err = r.postWithoutUnsupportedFields(part)
-	}
-	if isUnsupportedFieldError(err, answerField) {
-		return out, errAnswerUnsupported
-	}
-	if isUnsupportedFieldError(err, signInGroupField) {
-		return out, errGroupsUnsupported
-	}
+	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
-	}
-	return out, err
-}
-
-func (r *importRun) postPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
-	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
-	if isUnsupportedFieldError(err, checkedIDField) {
-		r.addFinding(uncheckedIDsFinding)
-		err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, withoutCheckedIDs(part), &out)
 	}
 	return out, err
 }

@@ -62,7 +62,7 @@ func checkIssuers(members []api.Member, issuer string) error {
 			problems = append(problems, m.Node+" is not responding (start or remove that node)")
 		default:
 			problems = append(problems,
-				"the certificate of "+m.Node+" is unknown (try again, or upgrade the node that handled this request)")
+				"the certificate of "+m.Node+" is unknown (try again)")
 		}
 	}
 	if len(problems) > 0 {

@@ -34,8 +34,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 	o := api.Do.RevokeKey.Spec
 	return newOperationCommand("revoke", o, "Revoke an API key, or sign out a browser",
 		func(cmd *cobra.Command, args []string, in any) error {
-			// List the keys and links that this API key created. Older releases do not support this operation, so
-			// revoke the key even if listing fails.
+			// List the keys and links that this API key created. A failure of the list must not delay the revocation.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
 			if err := res.target.runOperation(cmd, o, args, in, nil); err != nil {
 				return err

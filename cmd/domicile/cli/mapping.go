@@ -131,8 +131,7 @@ func addKeepTeamsFlag(cmd *cobra.Command) {
 	cmd.Flags().Bool(keepTeamsFlag, false, "when switching to manual mode, keep the teams and their IDs by mapping each group to its team")
 }
 
-// readMappingsFile reads the body of a request from a file. It adds keep_teams only if the flag is set, because older nodes reject
-// the field.
+// readMappingsFile reads the body of a request from a file. Without the flag, the file's keep_teams applies.
 func readMappingsFile(cmd *cobra.Command, path string) (map[string]any, error) {
 	mappings, err := readJSONObject(path, cmd.InOrStdin())
 	if err != nil {

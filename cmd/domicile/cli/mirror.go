@@ -153,11 +153,9 @@ func (f eventFeed) FindOrganization(ctx context.Context, name string) (string, e
 // FetchSource implements mirror.Feed.
 func (f eventFeed) FetchSource(ctx context.Context, organization string) (source api.EventSource, err error) {
 	err = f.call(ctx, http.MethodGet, feedPath(organization, "/source"), nil, &source)
-	switch status := errorStatus(err); {
-	case status == http.StatusForbidden && organization == "":
+	switch {
+	case errorStatus(err) == http.StatusForbidden && organization == "":
 		err = fmt.Errorf("%w (mirroring requires the events:read permission. If the API key is limited to one organization, also specify --of)", err)
-	case status == http.StatusNotFound && organization == "":
-		err = fmt.Errorf("%w (the region may be running an older release than this mirror)", err)
 	case err == nil && source.Cluster == "":
 		err = fmt.Errorf("the response from %s has no cluster ID; check that this is the URL of a region", f.base)
 	}

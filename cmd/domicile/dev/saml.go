@@ -12,7 +12,6 @@ import (
 	"slices"
 	"time"
 
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
@@ -85,10 +84,6 @@ func (in *installation) listSAMLAccounts() (accounts []samltest.Account) {
 
 // seedSAML creates whatever the first region lacks of the SAML organization.
 func (in *installation) seedSAML(ctx context.Context) (*SAMLOrganizationManifest, error) {
-	// A region with data from an older release first has to raise its level.
-	if err := in.regions[0].AwaitLevel(ctx, levels.Max); err != nil {
-		return nil, err
-	}
 	admin := in.adminClient(0)
 	id, err := findOrCreateSAMLOrganization(ctx, admin)
 	if err != nil {

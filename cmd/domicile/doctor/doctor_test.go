@@ -393,14 +393,14 @@ func TestExamine_neverPassesWhatItCouldNotCheck(t *testing.T) {
 				unknown("[us-3] not checked: the node is down", "disks memory seeds versions clocks certificates mail backups config recovery"),
 		},
 		{
-			"an older node", 3, (*Report).silenceLastNode,
-			unknown("[us-3] not checked: the node did not respond, or runs", "memory seeds versions clocks certificates mail backups config recovery"),
+			"a silent node", 3, (*Report).silenceLastNode,
+			unknown("[us-3] not checked: the node did not respond", "memory seeds versions clocks certificates mail backups config recovery"),
 		},
 		{
 			"no diagnostics", 3, func(r *Report) {
-				r.Diagnostics, r.Public = Fetched[api.Diagnostics]{Failure: Failure{Problem: "older", Status: 404}}, nil
+				r.Diagnostics, r.Public = Fetched[api.Diagnostics]{Failure: Failure{Problem: "not found", Status: 404}}, nil
 			},
-			unknown("[] not checked: older", needDiagnostics),
+			unknown("[] not checked: not found", needDiagnostics),
 		},
 		{"wrong token", 3, failAll(Failure{Problem: "no", Status: 401}), unknown("[] not checked: no", "voters disks "+needDiagnostics)},
 		{

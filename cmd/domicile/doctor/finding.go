@@ -163,8 +163,7 @@ func (e *examination) silent(node string) {
 	if slices.ContainsFunc(e.Members.Value.Members, func(m api.Member) bool { return m.Node == node && !isUp(m) }) {
 		e.add(Unknown, node, "not checked: the node is down", fixStartNode)
 	} else {
-		e.add(Unknown, node, "not checked: the node did not respond, or runs an older release",
-			"Upgrade the node if it is older, and run the command again.")
+		e.add(Unknown, node, "not checked: the node did not respond", "Run the command again. If the node stays silent, see its log.")
 	}
 }
 

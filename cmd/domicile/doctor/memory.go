@@ -17,7 +17,7 @@ func checkMemory(e *examination) string {
 		if n.RefusesGrowth {
 			e.add(Failed, wholeRegion, "the region refuses new data, because no majority of the voters is up and has memory to spare", fix)
 		}
-		if n.MemoryBudget == 0 { // An older release reports none.
+		if n.MemoryBudget == 0 { // The node cannot tell how much memory it has.
 			continue
 		}
 		used, headroom := 100*n.MemoryLive/n.MemoryBudget, n.MemoryBudget/100*api.MemoryFullPercent-n.MemoryLive

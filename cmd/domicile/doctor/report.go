@@ -50,7 +50,7 @@ func (f Failure) fix() string {
 	case f.Status == http.StatusForbidden:
 		return "Use the operator token, or an API key with nodes:read, region:read and backups:read."
 	case f.Status == http.StatusNotFound:
-		return "Upgrade every node to the release of this command."
+		return "Check that --url is the region's URL, and that the load balancer forwards /api/v1."
 	case f.Status == http.StatusServiceUnavailable:
 		return "Run the command again when the region has a leader. Until then, only the operator token works (docs/operate/troubleshooting.md#no-leader)."
 	}

@@ -51,7 +51,7 @@ func TestConnectionRequest_fromBeforeUpgradeForgetsRetiredClient(t *testing.T) {
 		o.set(id, o.oidcClient("interim "+name))
 		o.set(id, o.oidcClient("next "+name))
 	}
-	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 
 	for name, client := range map[string]string{"replaced": "next replaced", "deleted": "", "switch": "wanted"} {
 		r := o.reload(requests[name])

@@ -352,7 +352,7 @@ func TestConnectionRequest_isBoundAtUpgrade(t *testing.T) {
 	o.set(ids["replaced"], o.oidcClient("next"))
 	o.remove(ids["deleted"])
 	o.Call("POST", "/connections/"+ids["disabled"]+"/disable", "", nil)
-	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	o.set(ids["replaced later"], o.oidcClient("later"))
 
 	for _, name := range []string{"replaced", "deleted", "replaced later"} {
@@ -365,7 +365,7 @@ func TestConnectionRequest_isBoundAtUpgrade(t *testing.T) {
 	}
 }
 
-// The organization arrives in an archive of level 14, as it does when it moves from a region that has not been upgraded.
+// The organization arrives in an archive of v0.19.
 func TestConnectionRequest_isBoundOnArrival(t *testing.T) {
 	t.Parallel()
 	o := newLifecycleOrg(t, levels.V0_19)
@@ -373,7 +373,7 @@ func TestConnectionRequest_isBoundOnArrival(t *testing.T) {
 	r := o.request(id, `"client_secret":"newer"`, "submit", "approve")
 	o.set(id, o.oidcClient("second"))
 	o.Call("DELETE", "", "", nil)
-	o.Ledger.MustApply("", &command.RaiseLevel{Level: command.Level15})
+	o.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	o.wantRoute(o.restore(api.Recovery{}), "", id)
 	o.wantOutdated(r, "activate")
 }
@@ -458,7 +458,7 @@ func TestRestore_bringsBackConnectionWithoutSuccessor(t *testing.T) {
 		if got := o.MustSignIn(); user != "" && got != user {
 			t.Errorf("signed in as %s, want %s", got, user)
 		}
-		if level >= command.Level15 { // a restored connection is not its own successor
+		if level == levels.Max { // a restored connection is not its own successor
 			o.remove(a)
 			o.wantRoute(o.restore(api.Recovery{Backup: backup}), other, a)
 		}

@@ -13,8 +13,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
 	"domicile/fsm/state/statetest"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
@@ -176,16 +174,4 @@ func TestStream_omitsUnverifiedDetailsOfRefusal(t *testing.T) {
 	if _, text := o.deliver(); !strings.Contains(text, "REF-1") || strings.Contains(text, "access_denied") || strings.Contains(text, "typed@") {
 		t.Errorf("the stream is\n%s", text)
 	}
-}
-
-func TestAudit_recordsNoAddressDuringUpgrade(t *testing.T) {
-	ledger := fsmtest.New(t, regiontest.Identity, levels.V0_41)
-	o := &streamedOrganization{OrgFixture: regiontest.NewAdminEnvWithLedger(t, ledger).NewOrgFixture("acme")}
-	ledger.SetBeforeApplyHook(func(c command.Command) error {
-		if _, level := c.EncodeWithLevel(); level > levels.V0_41 {
-			t.Errorf("%s waits for level %d", c.Payload.Kind(), level)
-		}
-		return nil
-	})
-	o.rename("By owner", regiontest.AdminRequest{Session: o.Owner})
 }

@@ -126,13 +126,13 @@ func TestAccessReport_saysUnknownForUsersWhoAreOlderThanTheLog(t *testing.T) {
 	f.OpenLocalSession("root@acme.example", "")
 	advanceMinute(f)
 	newer := f.CreateResource("/users", `{"email":"newer@acme.example"}`)
-	for _, next := range []command.Payload{&command.RaiseLevel{Level: levels.V0_42}, &command.AckMessages{}, &command.AckMessages{}} {
+	for _, next := range []command.Payload{&command.RaiseLevel{Level: levels.Max}, &command.AckMessages{}} {
+		env.Ledger.MustApply("", next)
 		for id, want := range map[string]string{older: "unknown", f.Params["user"]: "unknown", newer: "never", "root@acme.example": now} {
 			if row := findReportRow(f, id, "default"); row.LastSignIn != want {
 				t.Errorf("%s last signed in at %s, want %s", row.UserName, row.LastSignIn, want)
 			}
 		}
-		env.Ledger.MustApply("", next)
 	}
 }
 

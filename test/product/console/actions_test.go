@@ -82,7 +82,6 @@ func TestRowActions_runOnlyAfterConfirmation(t *testing.T) {
 	regiontest.WantMainText(t, f.Env.PostFormWithLinkCookie("/region/roles", operator, "do=delete", "id=auditor", "sure=true"), "!Auditor")
 }
 
-// In v0.19, the button that deletes a request was part of the form with the client secret.
 func TestConfirmation_neverRepeatsASecret(t *testing.T) {
 	t.Parallel()
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")

@@ -18,7 +18,6 @@ func TestConnectionForm_acceptsSecretIfProviderRejectsTheCodeWith401(t *testing.
 	regiontest.WantTexts(t, tn.SaveCredentials(tn.OpenAsOperator(), "").Body, "The credentials were saved.")
 }
 
-// An older node renders the form without the checkbox, and that form may be saved without a secret.
 func TestConnectionForm_checksClientOnlyIfItHasTheCheckbox(t *testing.T) {
 	tn := newUnconnectedTenant(t)
 	b := tn.OpenAsOperator()

@@ -43,8 +43,7 @@ func TestConsole_offersToRevokeChildKeys(t *testing.T) {
 	f := env.NewOrgFixture("acme")
 	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
 		id, child := createParentAndChildKeys(f)
-		// The script of v0.19 adds sure=true after its own confirmation dialog. Even so, the server must list the
-		// key's child keys before revoking it.
+		// Even with sure=true, the server must list the key's child keys before revoking it.
 		page := f.SubmitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
 		if !strings.Contains(page.Body, "First") || !strings.Contains(page.Body, "Offspring") ||
 			!strings.Contains(page.Body, `value="`+button+`"`) {

@@ -9,8 +9,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/state"
 	"domicile/test/product/regiontest"
 )
 
@@ -34,26 +32,20 @@ func TestSyncLog_reportsNoTransitionIfNothingChanged(t *testing.T) {
 	}
 }
 
-// Older nodes would return a transition as the name of a changed attribute.
-func TestSyncLog_storesNoTransitionsBelowLevel12(t *testing.T) {
-	ledger := fsmtest.New(t, regiontest.Identity, command.Level11)
-	f := regiontest.NewAdminEnvWithLedger(t, ledger).NewOrgFixture("acme")
+func TestSyncLog_describesEntriesWithoutTransitions(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	f.Env.Ledger.SetBeforeApplyHook(func(c command.Command) error { // v0.11 stored only the names of attributes.
+		if c.Note != nil {
+			c.Note.Changes = slices.DeleteFunc(c.Note.Changes, func(name string) bool { return strings.Contains(name, "=") })
+		}
+		return nil
+	})
 	nina := provisionNamedUser(f, "nina", "Nina")
 	f.MustSendSCIM("PUT", "/Users/"+nina, namedSCIMUser("nina", "Nina", false))
 	for _, do := range []string{"take", "activate"} {
 		f.SubmitAsOwner("/people", url.Values{"do": {do}, "ids": {nina}, "sure": {"true"}})
 	}
 	regiontest.WantMainText(t, f.OpenPage("/sync-log"), "changed the status of Nina", "changed who manages Nina")
-	view, err := ledger.View(t.Context(), state.Confirmed())
-	if err != nil {
-		t.Fatal(err)
-	}
-	o, _ := view.Organization(f.ID)
-	for row := range o.SyncLog() {
-		if slices.ContainsFunc(row.Changes, func(name string) bool { return strings.Contains(name, "=") }) {
-			t.Errorf("row %d has the changes %q", row.Seq, row.Changes)
-		}
-	}
 }
 
 func TestBulkAction_offersUndoAfterPartialFailure(t *testing.T) {

@@ -98,7 +98,7 @@ func TestSync_keepsOutALeaverWhoWasInactiveAtTheFirstConsent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t, "ann")
-			if test.isUnrecorded { // As after a consent below level 21, the ledger will have no record of the leaver.
+			if test.isUnrecorded { // The leaver arrives after the consent, so the ledger has no record of them.
 				w.Connect()
 			}
 			fields := regiontest.NewUserFields(address("ann"), false, address("ann"))

@@ -47,7 +47,7 @@ func (w *workspace) addNamesakes(names ...string) {
 	}
 }
 
-// linkAsOldRelease links an account with the command that a sign-in sends below level 25.
+// linkAsOldRelease links an account with the command that a sign-in of v0.41 sent.
 func (w *workspace) linkAsOldRelease(user directory.ResourceID, account string) {
 	c, _ := w.State().Connection(w.Connection)
 	w.Propose(&command.OpenSession{

@@ -6,7 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -25,7 +24,7 @@ func (s expirySweeper) run(ctx context.Context) error {
 			return fmt.Errorf("cannot check for expired records: %w", err)
 		}
 		now := toLedgerTime(s.Now())
-		isIdle := view.Level() >= levels.V0_42 && now-view.Timestamp() > directory.MaxIdleTime
+		isIdle := now-view.Timestamp() > directory.MaxIdleTime
 		if !isIdle && !view.HasExpiredRecords(now) {
 			return nil
 		}

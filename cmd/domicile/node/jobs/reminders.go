@@ -48,7 +48,7 @@ type dueReminder struct {
 func findDueReminders(view *state.View, now directory.Time) (all []dueReminder) {
 	for connection := range view.AllConnections() {
 		due := connection.CountDueReminders(now)
-		if view.Level() >= command.Level15 && connection.IsReminderDue(directory.RolloverReminder, now) && usesADFS(connection) {
+		if connection.IsReminderDue(directory.RolloverReminder, now) && usesADFS(connection) {
 			due = directory.RolloverReminder
 		}
 		if connection.Enabled && connection.IsReminderDue(due, now) {

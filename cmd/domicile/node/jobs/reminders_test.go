@@ -8,7 +8,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 const fullDay = 24 * time.Hour
@@ -80,7 +79,6 @@ func TestReminders_combineOverdueStages(t *testing.T) {
 func TestReminders_announceExpiryOfLastSAMLCertificate(t *testing.T) {
 	env := newTestEnv(t)
 	defer env.startMailServer()()
-	env.MustApply("", &command.RaiseLevel{Level: command.Level13})
 	env.createOrganization("acme", "rosa@acme.example")
 	env.putConnection("acme", &command.PutConnection{
 		ID: "idp", Issuer: "urn:idp", ClientID: "saml:idp", Enabled: true, ConnectionSettings: directory.ConnectionSettings{
@@ -122,16 +120,13 @@ func TestReminders_requireLedgerAndLeadership(t *testing.T) {
 func TestReminders_announceTheRolloverOfADFS(t *testing.T) {
 	for name, c := range map[string]struct {
 		ssoURL string
-		level  uint64
 		want   string // the days of the reminders; a star marks those that name the switch
 	}{
-		"AD FS":              {"https://sts.acme.example/ADFS/ls/", command.Level15, "30* 19* 14 7 1"},
-		"during the upgrade": {"https://sts.acme.example/adfs/ls/", levels.V0_19, "30* 14 7 1"},
-		"another provider":   {"https://idp.example/sso", command.Level15, "30 14 7 1"},
+		"AD FS":            {"https://sts.acme.example/ADFS/ls/", "30* 19* 14 7 1"},
+		"another provider": {"https://idp.example/sso", "30 14 7 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newTestEnv(t)
-			env.resetLedger(c.level)
 			defer env.startMailServer()()
 			env.createOrganization("acme", "rosa@acme.example")
 			env.putConnection("acme", &command.PutConnection{
@@ -173,7 +168,6 @@ func TestReminders_announceFirstExpiryOfSCIMSecrets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env := newTestEnv(t)
-			env.resetLedger(command.Level19)
 			defer env.startMailServer()()
 			env.MustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{
 				Slug: "acme", Name: "Acme", RootEmail: "rosa@acme.example", Profile: directory.ProfileInterop, SCIM: test.sync,

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
@@ -23,7 +22,7 @@ func (k signingKeyJob) run(ctx context.Context) error {
 	var errs []error
 	for _, use := range directory.AllKeyUses() {
 		newest, due := checkRotationDue(view.SigningKeys(use), k.Now())
-		if !due || view.Level() < command.MinLevelForKeyUse(use) { // nodes on an older release could not apply the command
+		if !due {
 			continue
 		}
 		if err := k.createKey(ctx, use, newest); err != nil {

@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -9,9 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
-	"domicile/test/wait"
 )
 
 // newSigningKeysJob returns a signing key job that increments *created for each key that it creates.
@@ -92,41 +89,4 @@ func TestSigningKeyJob_continuesAfterFailure(t *testing.T) {
 	if err := k.run(t.Context()); !errors.Is(err, broken) || env.keyCount(directory.KeyClientAssertion) != 1 {
 		t.Errorf("%d keys, error %v", env.keyCount(directory.KeyClientAssertion), err)
 	}
-}
-
-// A key is not created until all nodes in the region run a release that supports that kind of key.
-func TestSigningKeys_waitForRequiredLevel(t *testing.T) {
-	env := newTestEnv(t)
-	env.resetLedger(1)
-	created := 0
-	k := env.newSigningKeysJob(&created)
-	if err := k.run(t.Context()); err != nil || created != 0 {
-		t.Errorf("%d keys created, error %v", created, err)
-	}
-	env.MustApply("", &command.RaiseLevel{Level: command.Level7})
-	if err := k.run(t.Context()); err != nil || created != 3 || env.keyCount(directory.KeyIDTokenRSA) != 0 {
-		t.Errorf("at level 7: %d keys created, error %v", created, err)
-	}
-}
-
-// A new region gets its keys as soon as its level allows, without waiting for the next scheduled run.
-func TestSigningKeys_areCreatedWhenLevelIncreases(t *testing.T) {
-	env := newTestEnv(t)
-	env.resetLedger(1)
-	created := 0
-	c := New(env.newSigningKeysJob(&created).Deps)
-	c.poll = time.Millisecond
-	ctx, stop := context.WithCancel(t.Context())
-	done := make(chan struct{})
-	go func() {
-		c.Run(ctx)
-		close(done)
-	}()
-	wait.Until(t, "the job has run", func() bool {
-		return counterValue(t, c.Metrics.runs.WithLabelValues("signing keys", "ok")) > 0
-	})
-	env.MustApply("", &command.RaiseLevel{Level: levels.Max})
-	wait.Until(t, "the keys exist", func() bool { return env.keyCount(directory.KeyIDToken) == 1 })
-	stop()
-	<-done
 }

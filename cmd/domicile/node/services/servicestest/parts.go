@@ -39,7 +39,7 @@ func Parts(t testing.TB, ledger *fsmtest.Ledger, dns *dnstest.Server) services.P
 	}
 	regions := Regions()
 	return services.Parts{
-		Ledger:   ledger,
+		Ledger:   admintest.ReleaseLedger{Ledger: ledger},
 		Operator: admintest.NewFakeCluster("us-1", "us-2", "us-3"),
 		Keyring:  seal.GenerateKeyring(),
 		Identity: admintest.Identity,

@@ -10,22 +10,22 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-func newWorkspaceAtLevel24(t *testing.T, names ...string) *workspace {
+func newWorkspaceOfV041(t *testing.T, names ...string) *workspace {
 	t.Parallel()
 	w := &workspace{regiontest.NewGoogleEnvAtLevel(t, levels.V0_41), t}
 	w.hire(names...)
 	return w
 }
 
-func (w *workspace) raiseLevel() { w.Ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_42}) }
+func (w *workspace) raiseLevel() { w.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max}) }
 
 // markAsOldRelease stores a record that runs of v0.41 wrote.
 func (w *workspace) markAsOldRelease(name string, excluded bool) {
 	w.Propose(&command.BeginGoogleRun{Marks: []command.GoogleMark{{Key: w.State().GoogleAccount(name).Key, Excluded: excluded}}})
 }
 
-func TestLevel25_firstRunChangesNobody(t *testing.T) {
-	w := newWorkspaceAtLevel24(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "outside")
+func TestUpgrade_firstRunChangesNobody(t *testing.T) {
+	w := newWorkspaceOfV041(t, "active", "signed", "suspended", "deleted", "deselected", "deactivated", "removed", "erased", "outside")
 	members := []string{"active", "signed", "suspended", "deleted", "deactivated", "removed", "erased"}
 	w.addUser(directory.SourceJIT, "outside", id("outside"))
 	w.linkAsOldRelease("user-outside", "outside")
@@ -59,11 +59,11 @@ func TestLevel25_firstRunChangesNobody(t *testing.T) {
 	w.wantState("active", "suspended")
 }
 
-func TestLevel25_keepsARemovalWaitingThatWaitedBefore(t *testing.T) {
+func TestUpgrade_keepsARemovalWaitingThatWaitedBefore(t *testing.T) {
 	t.Parallel()
 	for name, runsFirst := range map[string]bool{"approved at once": false, "approved after a run": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorkspaceAtLevel24(t, numbered(40)...)
+			w := newWorkspaceOfV041(t, numbered(40)...)
 			w.putGroup("project", numbered(12)...)
 			w.Start(true, id("project"))
 			w.putGroup("project")
@@ -78,7 +78,7 @@ func TestLevel25_keepsARemovalWaitingThatWaitedBefore(t *testing.T) {
 }
 
 // Gil has signed in with the account "gil", but runs of v0.41 have managed him by the ID of the account "new".
-func TestLevel25_readsWhatEarlierRunsChoseForAUserWithTwoIDs(t *testing.T) {
+func TestUpgrade_readsWhatEarlierRunsChoseForAUserWithTwoIDs(t *testing.T) {
 	t.Parallel()
 	choice := "user-gil@\x00" + id("new")
 	for name, test := range map[string]struct {
@@ -91,7 +91,7 @@ func TestLevel25_readsWhatEarlierRunsChoseForAUserWithTwoIDs(t *testing.T) {
 		"nothing":          {func(*workspace) {}, []string{"gil", "new"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorkspaceAtLevel24(t, "gil", "new")
+			w := newWorkspaceOfV041(t, "gil", "new")
 			w.addUser(directory.SourceSCIM, "gil", id("gil"))
 			w.linkAsOldRelease("user-gil", "gil")
 			w.replaceUser("user-gil", "new", address("new"), true)
