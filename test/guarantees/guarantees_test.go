@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/test/tier"
 )
@@ -94,8 +93,8 @@ type runResult struct {
 	excuses   map[cause]int
 }
 
-func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
-	w := newWorld(t, level, usesGoogle(seed))
+func runSequence(t *testing.T, seed uint64, steps []step) (r runResult) {
+	w := newWorld(t, usesGoogle(seed))
 	defer w.close()
 	defer func() {
 		r.trace, r.succeeded, r.excuses = w.trace, w.succeeded, w.excuses
@@ -122,7 +121,7 @@ func runSequence(t *testing.T, level, seed uint64, steps []step) (r runResult) {
 // runScript checks the guarantees during a fixed history, which starts with the organizations of a seed.
 func runScript(t *testing.T, seed uint64, history func(*stepContext)) {
 	t.Helper()
-	if r := runSequence(t, levels.Max, seed, []step{{&stepKind{run: history}, 1}}); r.violation != nil || t.Failed() {
+	if r := runSequence(t, seed, []step{{&stepKind{run: history}, 1}}); r.violation != nil || t.Failed() {
 		t.Errorf("%+v\n  %s", r.violation, strings.Join(r.trace, "\n  "))
 	}
 }
@@ -138,7 +137,7 @@ func minimizeSteps(t *testing.T, seed uint64, steps []step, failed runResult) ru
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for i := 0; i+size <= len(steps); {
 			fewer := slices.Delete(slices.Clone(steps), i, i+size)
-			if r := runSequence(t, levels.Max, seed, fewer); r.violation != nil &&
+			if r := runSequence(t, seed, fewer); r.violation != nil &&
 				r.violation.summary() == failed.violation.summary() {
 				steps, failed = fewer[:r.steps], r
 			} else {
@@ -200,7 +199,7 @@ func TestGuarantees(t *testing.T) {
 			for n := started.Add(1); more(n); n = started.Add(1) {
 				seed := first + n - 1
 				steps := generateSteps(seed)
-				if r := runSequence(t, levels.Max, seed, steps); total.add(r) {
+				if r := runSequence(t, seed, steps); total.add(r) {
 					if *shortenFailures {
 						r = minimizeSteps(t, seed, steps, r)
 					}
@@ -226,18 +225,6 @@ func TestGuarantees(t *testing.T) {
 	for operation := range total.succeeded {
 		if isExcludedOperation(operation) {
 			t.Errorf("%s is generated: remove it from notGenerated", operation)
-		}
-	}
-}
-
-// During an upgrade, the current release runs at the previous ledger level, where requests must not cause internal
-// errors. The other guarantees are not checked, because some of them require the newest level.
-func TestPreviousLevel_causesNoInternalErrors(t *testing.T) {
-	t.Parallel()
-	end := time.Now().Add(*duration / 10)
-	for seed := *firstSeed; seed < *firstSeed+tier.Count[uint64](1, 6) || time.Now().Before(end); seed++ {
-		if r := runSequence(t, levels.Max-1, seed, generateSteps(seed)); r.violation != nil {
-			t.Fatalf("seed %d: %s\n%s\n  %s", seed, r.violation.summary(), r.violation.detail, strings.Join(r.trace, "\n  "))
 		}
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"domicile/cmd/domicile/node/services/servicestest"
 	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/httpapi"
 	"domicile/internal/egress"
@@ -46,15 +47,15 @@ type region struct {
 	hadShortRetention bool
 	// application is the client ID of a public application that receives listedAttributes.
 	application string
-	api         object // an API that the application and machine clients may call; nil below level 11
-	// agentApplication is the ID of an application with agent grants; empty below level 25.
+	api         object // an API that the application and machine clients may call
+	// agentApplication is the ID of an application with agent grants.
 	agentApplication string
 }
 
 func (w *world) newRegion(description directory.Region) *region {
 	identity := state.Identity{Region: description.ID, Cluster: "cluster-" + description.ID}
 	r := &region{
-		Region: description, ledger: fsmtest.New(w.t, identity, w.level), location: &memoryLocation{files: map[string][]byte{}},
+		Region: description, ledger: fsmtest.New(w.t, identity, levels.Max), location: &memoryLocation{files: map[string][]byte{}},
 	}
 	r.ledger.Stop(w.clock.Now())
 	parts := servicestest.Parts(w.t, r.ledger, w.dns)

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -240,8 +239,5 @@ func (w *world) replaceIDsWithNames(text string) string {
 }
 
 func (w *world) fail(guarantee, rule, format string, args ...any) {
-	if w.level < levels.Max && guarantee != availability {
-		return
-	}
 	panic(&violation{guarantee, w.operation, rule, w.replaceIDsWithNames(fmt.Sprintf(format, args...))})
 }

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 
-	"domicile/fsm/levels"
 	"domicile/oidc/apps"
 	"domicile/oidc/oidctest"
 	testregion "domicile/test/region"
@@ -42,9 +41,6 @@ var agentSteps = []stepKind{
 
 // registerAgentApplication allows the same client IDs in each region.
 func (w *world) registerAgentApplication(r *region) {
-	if w.level < levels.V0_42 {
-		return
-	}
 	r.agentApplication = w.runAsOperator(r, do.CreateApplication.Spec, object{
 		"name": "Assistants", "public": true, "redirect_uris": []string{w.receiver.URL + "/callback"}, "agent_grants": true,
 		"identity_assertions": true, "client_documents": []string{testregion.DocumentOrigin + "/*"},
@@ -60,7 +56,7 @@ func (r *region) agentClients() []string {
 func (sc *stepContext) connectAgent(p *person) *accessToken {
 	attempt := sc.signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
 	user, client := attempt.user, pick(sc, sc.region.agentClients()...)
-	if user == "" || sc.region.agentApplication == "" {
+	if user == "" {
 		return nil
 	}
 	var tokens object
@@ -98,7 +94,7 @@ func (sc *stepContext) presentAsOtherClient(token *accessToken) {
 func (sc *stepContext) assertIdentity(p *person) {
 	connection := pick(sc, sc.now.connectionsFor(p.mailbox.domain)...)
 	c, client := sc.clients[connection.getString("client_id")], pick(sc, sc.region.agentClients()[1:]...)
-	if c == nil || c.isAtGoogle || sc.region.agentApplication == "" {
+	if c == nil || c.isAtGoogle {
 		return
 	}
 	if !connection.getBool("identity_assertions") && !sc.enableAssertions(connection) {

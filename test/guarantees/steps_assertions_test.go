@@ -2,15 +2,10 @@ package guarantees
 
 import (
 	"cmp"
-
-	"domicile/fsm/levels"
 )
 
 // assertionSteps lists the steps that turn a connection's identity assertions on and off.
 var assertionSteps = []stepKind{{3, func(sc *stepContext) {
-	if sc.level < levels.V0_42 {
-		return
-	}
 	id := sc.pickConnection().id()
 	if !sc.runOperation(do.EnableIdentityAssertions.Spec, nil, id).isSuccess() {
 		return

@@ -5,8 +5,6 @@ import (
 	"net/url"
 	"strings"
 
-	"domicile/fsm/command"
-	"domicile/fsm/levels"
 	"domicile/oidc/oidctest"
 )
 
@@ -52,7 +50,7 @@ var credentialSteps = []stepKind{
 	{1, func(sc *stepContext) { sc.createToken() }},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("token").id()
-		if sc.runOperation(do.RevokeScimToken.Spec, nil, id).isSuccess() && sc.level >= levels.V0_42 {
+		if sc.runOperation(do.RevokeScimToken.Spec, nil, id).isSuccess() {
 			sc.runOperation(do.RetireScimCredential.Spec, nil, id)
 		}
 	}},
@@ -71,7 +69,7 @@ var credentialSteps = []stepKind{
 		id := sc.runOperation(do.CreateScimClient.Spec,
 			object{"name": "Okta", "redirect_uris": []string{sc.receiver.URL}}).decodeJSON().id()
 		sc.runOperation(do.ApproveScimClient.Spec, nil, id)
-		if sc.level >= command.Level19 && sc.runOperation(do.RotateScimClientSecret.Spec, object{}, id).isSuccess() && sc.randomBool(50) {
+		if sc.runOperation(do.RotateScimClientSecret.Spec, object{}, id).isSuccess() && sc.randomBool(50) {
 			sc.runOperation(do.FinishScimClientRotation.Spec, nil, id)
 		}
 		if sc.randomBool(60) {
@@ -96,14 +94,14 @@ var credentialSteps = []stepKind{
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
 	}},
-	{1, fromLevel25(func(sc *stepContext) {
+	{1, func(sc *stepContext) {
 		if created := sc.runOperation(do.CreateWebhook.Spec, object{
 			"name": "SIEM", "url": sc.receiver.URL, "format": "json_array", "attributes": listedAttributes,
 			"header_name": "Authorization", "header_value": "Bearer siem",
 		}); created.isSuccess() {
 			sc.recordNewSecret(created.decodeJSON().id(), created.decodeJSON().getString("secret"))
 		}
-	})},
+	}},
 	{1, func(sc *stepContext) {
 		id := sc.pickResource("webhook").id()
 		sc.runOperation(do.UpdateWebhook.Spec, object{

@@ -7,9 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/google/googletest"
 	"domicile/oidc/oidctest"
 )
@@ -53,7 +51,7 @@ func (sc *stepContext) connectGoogle() {
 	for _, client := range sc.now.resources["client"] {
 		sc.newSubstep().withActor(operator).runOperation(do.DeleteScimClient.Spec, nil, client.id())
 	}
-	if sc.consentAtGoogle() || sc.level < command.Level20 {
+	if sc.consentAtGoogle() {
 		return
 	}
 	// There is no connection to Google, or a restore has left it with an outdated secret.
@@ -83,9 +81,8 @@ func (sc *stepContext) startGoogleSync() {
 func (sc *stepContext) selectAtGoogle() {
 	groups := slices.DeleteFunc(slices.Sorted(maps.Keys(sc.workspace.truth.groups)), func(string) bool { return sc.randomBool(35) })
 	selection := object{"everybody": sc.randomBool(35), "groups": append([]string{}, groups...)}
-	if sc.level >= levels.V0_42 { // A new name can take a group into or out of the selection.
-		selection["patterns"] = pick(sc, []string{}, []string{}, []string{"s*"}, []string{"*N*ING", "group-*-3"})
-	}
+	// A new name can take a group into or out of the selection.
+	selection["patterns"] = pick(sc, []string{}, []string{}, []string{"s*"}, []string{"*N*ING", "group-*-3"})
 	sc.runOperation(do.UpdateGoogleSync.Spec, selection)
 }
 
@@ -360,8 +357,8 @@ var googleSteps = []stepKind{
 		sc.newSubstep().selectAtGoogle()
 		sc.syncWithGoogle()
 	})},
-	{8, fromLevel25(withGoogleSync((*stepContext).raiseAndAnswerQuestions))},
-	{3, fromLevel25(withGoogleSync((*stepContext).leaveWhileRemovalsWait))},
+	{8, withGoogleSync((*stepContext).raiseAndAnswerQuestions)},
+	{3, withGoogleSync((*stepContext).leaveWhileRemovalsWait)},
 	{4, (*stepContext).startAgain},
 	{6, withGoogleSync((*stepContext).hireAndSignIn)},
 	{3, func(sc *stepContext) {

@@ -3,8 +3,6 @@ package guarantees
 import (
 	"maps"
 	"slices"
-
-	"domicile/fsm/command"
 )
 
 // groupClaims lists the claims in which the identity providers send groups.
@@ -25,7 +23,7 @@ func connectionBody(connection object) object {
 func (sc *stepContext) changeGroupClaim() {
 	connection := sc.pickConnection()
 	claim := object{"claim": pick(sc, "", groupClaims[0], groupClaims[0], groupClaims[1]), "ttl": pick(sc, 0, 36*3600)}
-	if sc.level >= command.Level15 && claim["claim"] != "" {
+	if claim["claim"] != "" {
 		claim["keep_if_absent"] = sc.randomBool(40)
 	}
 	if sc.randomBool(30) {
@@ -123,18 +121,9 @@ func (sc *stepContext) overrideTeamRole() {
 	}
 }
 
-// fromLevel13 skips a step at an earlier level, where its requests would wait for the upgrade.
-func fromLevel13(run func(*stepContext)) func(*stepContext) {
-	return func(sc *stepContext) {
-		if sc.level >= command.Level13 {
-			run(sc)
-		}
-	}
-}
-
 // groupSteps lists the steps for groups from sign-ins.
 var groupSteps = []stepKind{
-	{3, fromLevel13((*stepContext).changeGroupClaim)},
+	{3, (*stepContext).changeGroupClaim},
 	{5, (*stepContext).signInWithGroups},
 	{3, (*stepContext).importSignInGroup},
 	{2, (*stepContext).mapSignInGroup},

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
@@ -474,27 +473,18 @@ func (sc *stepContext) allowTakeover() {
 	sc.provision(sc.personOf(pick(sc, affected...)))
 }
 
-// fromLevel25 is like fromLevel13.
-func fromLevel25(run func(*stepContext)) func(*stepContext) {
-	return func(sc *stepContext) {
-		if sc.level >= levels.V0_42 {
-			run(sc)
-		}
-	}
-}
-
 // holdSteps lists the steps in which owners say who somebody is, and those that lead to such questions.
 var holdSteps = []stepKind{
-	{5, fromLevel25(func(sc *stepContext) { sc.answerTruthfully(pick(sc, sc.listHolds(sc.organization)...).id()) })},
-	{1, fromLevel25((*stepContext).answerInBulk)},
-	{1, fromLevel25((*stepContext).recreateAccounts)},
+	{5, func(sc *stepContext) { sc.answerTruthfully(pick(sc, sc.listHolds(sc.organization)...).id()) }},
+	{1, (*stepContext).answerInBulk},
+	{1, (*stepContext).recreateAccounts},
 	{2, (*stepContext).reuseRecord},
 	{2, (*stepContext).reactivateWithNewAccount},
-	{1, fromLevel25((*stepContext).linkAhead)},
-	{1, fromLevel25((*stepContext).moveAccount)},
-	{2, fromLevel25((*stepContext).blockUser)},
-	{2, fromLevel25((*stepContext).unblockUser)},
-	{2, fromLevel25((*stepContext).allowAccount)},
-	{1, fromLevel25((*stepContext).allowTakeover)},
+	{1, (*stepContext).linkAhead},
+	{1, (*stepContext).moveAccount},
+	{2, (*stepContext).blockUser},
+	{2, (*stepContext).unblockUser},
+	{2, (*stepContext).allowAccount},
+	{1, (*stepContext).allowTakeover},
 	{1, func(sc *stepContext) { sc.provision(sc.personOf(sc.pickResource("user", fieldIs("source", "jit")))) }},
 }

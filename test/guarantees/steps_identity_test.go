@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/oidc/oidctest"
 )
 
@@ -109,9 +108,6 @@ func (sc *stepContext) signInAndAnswer(p *person) {
 
 // resetLinks unlinks all active users at a connection.
 func (sc *stepContext) resetLinks(connection string) {
-	if sc.level < command.Level15 {
-		return
-	}
 	predicted := sc.runPreview(do.ResetLinks.Spec, object{"dry_run": true}, connection).decodeJSON()
 	sc.next.unlinked.connection = connection
 	actual := sc.runOperation(do.ResetLinks.Spec, object{}, connection)

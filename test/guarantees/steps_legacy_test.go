@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/internal/saml"
 	"domicile/internal/saml/samltest"
 	"domicile/oidc/oidctest"
@@ -216,17 +215,9 @@ func (w *world) countLegacySignIn(connection object) {
 	}
 }
 
-func fromLevel19(run func(*stepContext)) func(*stepContext) {
-	return func(sc *stepContext) {
-		if sc.level >= command.Level19 {
-			run(sc)
-		}
-	}
-}
-
 // legacySteps lists the steps for connections that keep the values of an earlier system.
 var legacySteps = []stepKind{
-	{3, fromLevel19(func(sc *stepContext) { sc.keepLegacyValues(sc.randomBool(20), sc.randomBool(40)) })},
-	{3, fromLevel19((*stepContext).shareLegacyValues)},
-	{2, fromLevel19((*stepContext).removeAndRestoreLegacyValues)},
+	{3, func(sc *stepContext) { sc.keepLegacyValues(sc.randomBool(20), sc.randomBool(40)) }},
+	{3, (*stepContext).shareLegacyValues},
+	{2, (*stepContext).removeAndRestoreLegacyValues},
 }

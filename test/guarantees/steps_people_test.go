@@ -3,8 +3,6 @@ package guarantees
 import (
 	"net/http"
 	"time"
-
-	"domicile/fsm/command"
 )
 
 var (
@@ -40,7 +38,7 @@ var peopleSteps = []stepKind{
 	{7, func(sc *stepContext) {
 		p := sc.pickPerson()
 		invitation := sc.withRandomExpiry(object{"email": p.email(), "role": pick(sc, roles...), "confirm": sc.randomBool(30)})
-		if sc.level >= command.Level11 && sc.randomBool(30) {
+		if sc.randomBool(30) {
 			// The URL contains the address's marker, so that the checks notice if it outlives an erasure.
 			invitation["return_url"], invitation["no_email"] = sc.receiver.URL+"/welcome/"+p.mailbox.marker().String(), sc.randomBool(50)
 			invitation["reference_id"] = pick(sc, "", p.referenceID())

@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/internal/api"
 )
 
@@ -42,8 +41,7 @@ func (sc *stepContext) randomMappings() object {
 	if group, team := sc.pickResource("group"), sc.pickManualTeam(); mode == "manual" && group != nil && team != nil {
 		rules["teams"] = []object{{"group": group.id(), "team": team.id()}}
 	}
-	keepTeams := sc.level >= command.Level18 && // Below that level, the request waits for the upgrade.
-		mode == "manual" && sc.now.findResource("rules", "rules").getString("mode") == "auto" && sc.randomBool(50)
+	keepTeams := mode == "manual" && sc.now.findResource("rules", "rules").getString("mode") == "auto" && sc.randomBool(50)
 	return object{"mode": mode, mode: rules, "owner_by_group": sc.randomBool(60), "keep_teams": keepTeams}
 }
 

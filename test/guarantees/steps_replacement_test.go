@@ -78,8 +78,8 @@ func (sc *stepContext) moveLeftoverMappings() {
 
 // replacementSteps lists the steps of the task that replaces an identity provider.
 var replacementSteps = []stepKind{
-	{2, fromLevel25((*stepContext).replaceProviderInTask)},
-	{1, fromLevel25((*stepContext).removeLeftover)},
+	{2, (*stepContext).replaceProviderInTask},
+	{1, (*stepContext).removeLeftover},
 }
 
 func TestReplacement_keepsTheGuarantees(t *testing.T) {

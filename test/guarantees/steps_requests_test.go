@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/oidc/oidctest"
 )
 
@@ -150,7 +149,7 @@ func providerChoices(connection object) []string { return []string{connection.id
 
 // pickProvider returns the settings for a new client at an OpenID provider, or for a SAML provider.
 func (sc *stepContext) pickProvider(useSAML bool) object {
-	if useSAML && sc.level >= command.Level13 {
+	if useSAML {
 		return object{"protocol": "saml", "saml": sc.pickSAMLProvider()}
 	}
 	body := sc.newConnectionBody("", false)
@@ -273,5 +272,5 @@ var requestSteps = []stepKind{
 		sc.maybeSignIn(p)
 	}},
 	{2, (*stepContext).replaceConnection},
-	{2, fromLevel13((*stepContext).testAndSwitch)},
+	{2, (*stepContext).testAndSwitch},
 }

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"domicile/fsm/command"
 )
 
 // randomRestoreRequest returns a request to restore from a random backup. Sometimes the request enables a restore step
@@ -243,7 +241,7 @@ func (sc *stepContext) deleteOrganization() {
 	if sc.actor == operator {
 		sc.requireSuccess(deleted)
 	}
-	sc.deletedWithoutCopy = deleted.isSuccess() && (full || sc.level < command.Level10)
+	sc.deletedWithoutCopy = deleted.isSuccess() && full
 }
 
 // restoreDeletedOrganization restores a deleted organization. If a copy was saved before the deletion, all users must

@@ -103,4 +103,4 @@ func (sc *stepContext) changeSAMLConnection() {
 }
 
 // samlSteps lists the steps for SAML connections.
-var samlSteps = []stepKind{{2, fromLevel13((*stepContext).changeSAMLConnection)}}
+var samlSteps = []stepKind{{2, (*stepContext).changeSAMLConnection}}

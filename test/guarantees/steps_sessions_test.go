@@ -48,7 +48,7 @@ func (sc *stepContext) signInRepeatedly() {
 				sc.fail(availability, "signing in again signed the user out of an application", "%s", token.id)
 			}
 		}
-		if sc.region.api != nil && sc.randomBool(70) {
+		if sc.randomBool(70) {
 			if issued := sc.fetchTokens(browser, apiIdentifier); issued != nil {
 				tokens = append(tokens, sc.trackAccessToken(issued, "session", "sid"))
 			}

@@ -83,9 +83,6 @@ func (sc *stepContext) completeRequest(slug, domain string, run func(api.Spec, a
 // tryAutoActivation completes a request in an organization that has had a connection, and another in a new organization.
 // Only the second may be activated without a review, and only if that organization has no owner.
 func (sc *stepContext) tryAutoActivation() {
-	if sc.level < command.Level11 {
-		return
-	}
 	sc.runAsOperator(sc.region, do.PutSettings.Spec, object{"auto_activate": true})
 	if sc.randomBool(30) {
 		for _, connection := range sc.now.resources["connection"] {
@@ -151,9 +148,7 @@ func (sc *stepContext) changeRegionWideResources() {
 	admin(do.UpdateRole.Spec, object{"name": "Reviewer"}, "auditor")
 	admin(do.DeleteRole.Spec, nil, "auditor")
 	settings := object{"event_days": pick(sc, 1, 30)}
-	if sc.level >= command.Level17 {
-		settings["audit_days"], settings["sign_in_days"] = pick(sc, -1, 0, 1), pick(sc, -1, 0, 1)
-	}
+	settings["audit_days"], settings["sign_in_days"] = pick(sc, -1, 0, 1), pick(sc, -1, 0, 1)
 	admin(do.PutSettings.Spec, settings)
 	sc.region.hadShortRetention = sc.region.hadShortRetention || settings["event_days"] == 1
 	admin(do.CreateConsoleLink.Spec, nil)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/oidc/apps"
 )
 
@@ -28,12 +27,10 @@ type accessToken struct {
 
 // registerAPI registers an API with the same identifier in each region, so that a token of the wrong region is noticed.
 func (w *world) registerAPI(r *region) {
-	if w.level >= command.Level11 {
-		r.api = w.runAsOperator(r, do.CreateAPI.Spec, object{
-			"name": "Orders", "identifier": apiIdentifier, "scopes": []string{"read", "write"}, "machine_scopes": []string{"read"},
-			"applications": []string{r.application}, "token_lifetime": 3600,
-		}).decodeJSON()
-	}
+	r.api = w.runAsOperator(r, do.CreateAPI.Spec, object{
+		"name": "Orders", "identifier": apiIdentifier, "scopes": []string{"read", "write"}, "machine_scopes": []string{"read"},
+		"applications": []string{r.application}, "token_lifetime": 3600,
+	}).decodeJSON()
 }
 
 func (w *world) postAsClient(r *region, path string, form url.Values) response {
@@ -136,7 +133,7 @@ var tokenSteps = []stepKind{
 	}},
 	{4, func(sc *stepContext) {
 		id := sc.signIn(sc.pickPerson())
-		if id == "" || sc.region.api == nil {
+		if id == "" {
 			return
 		}
 		tokens := sc.fetchTokens(sc.browsers[id], apiIdentifier)
@@ -155,9 +152,6 @@ var tokenSteps = []stepKind{
 		}
 	}},
 	{3, func(sc *stepContext) {
-		if sc.region.api == nil {
-			return
-		}
 		client := sc.runOperation(do.CreateMachineClient.Spec, object{
 			"name": "Robot", "api": apiIdentifier, "scopes": []string{pick(sc, "read", "read", "read", "write")},
 		}).decodeJSON()
@@ -179,9 +173,6 @@ var tokenSteps = []stepKind{
 		sc.runOperation(do.RevokeMachineClient.Spec, nil, sc.pickResource("machine client").id())
 	}},
 	{1, func(sc *stepContext) {
-		if sc.region.api == nil {
-			return
-		}
 		sc.withActor(operator)
 		id := sc.runOperation(do.CreateAPI.Spec, object{"name": "Search", "identifier": "urn:search"}).decodeJSON().id()
 		sc.runOperation(do.UpdateAPI.Spec, object{"applications": []string{sc.region.application}}, id)

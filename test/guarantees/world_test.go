@@ -14,6 +14,7 @@ import (
 	"domicile/cmd/domicile/node/services/servicestest"
 	"domicile/fsm/command"
 	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/egress/dnstest"
 	"domicile/oidc/oidctest"
@@ -25,7 +26,6 @@ var do = api.Do
 // world holds the system under test and its model.
 type world struct {
 	t             *testing.T
-	level         uint64 // level of both ledgers
 	clock         fsmtest.Clock
 	dns           *dnstest.Server
 	receiver      *httptest.Server // webhook receiver
@@ -79,8 +79,8 @@ func (o *organization) domains() []string {
 	return []string{o.slug + ".example", o.slug + "-labs.example"}
 }
 
-func newWorld(t *testing.T, level uint64, withGoogle bool) *world {
-	w := &world{t: t, level: level, dns: sharedDNS(t), succeeded: map[string]int{}, excuses: map[cause]int{}}
+func newWorld(t *testing.T, withGoogle bool) *world {
+	w := &world{t: t, dns: sharedDNS(t), succeeded: map[string]int{}, excuses: map[cause]int{}}
 	w.clock.Stop(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.startProviders(withGoogle)
 	w.receiver = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, request *http.Request) {
@@ -147,7 +147,7 @@ func (w *world) advanceClock(d time.Duration) {
 // applies a command.
 func (w *world) removeExpiredRecords() {
 	for _, r := range w.regions {
-		r.ledger.MustApply("", &command.RaiseLevel{Level: w.level})
+		r.ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	}
 }
 
@@ -178,7 +178,7 @@ func (w *world) populate(seed uint64) {
 	}
 	w.backUp(w.regions[0])
 	w.checkGuarantees(&action{operation: "setup", actor: operator, global: true})
-	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); sc.randomBool(35) && w.level >= command.Level13 {
+	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); sc.randomBool(35) {
 		sc.switchToSAML(sc.now.resources["connection"][0])
 	}
 	if sc := (&stepContext{world: w, organization: w.organizations[0], rng: rng}); w.google != nil && sc.randomBool(60) {
@@ -214,9 +214,9 @@ func (w *world) newOrganization(slug string, rng *rand.Rand) *organization {
 	}
 	for _, domain := range o.domains() {
 		request := sc.newConnectionBody(domain, sc.randomBool(65))
-		if w.level >= command.Level13 && slug == "acme" {
+		if slug == "acme" {
 			request["groups"] = object{"claim": groupClaims[0]}
-			if w.level >= command.Level15 && sc.randomBool(30) {
+			if sc.randomBool(30) {
 				request["groups"] = object{"claim": groupClaims[0], "keep_if_absent": true}
 			}
 		}
