@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"domicile/cmd/domicile/node/config"
-	"domicile/fsm/levels"
 	"domicile/test/region"
 )
 
@@ -50,8 +49,8 @@ type publicClient struct {
 
 // measureAgents compares the agent of the first binary with the public application of each binary.
 func measureAgents(ctx context.Context, w io.Writer, s settings, dir string) error {
-	releases, err := findComparableReleases(ctx, w, s, dir)
-	if err != nil || releases[0].level < levels.V0_42 {
+	releases, err := findReleases(ctx, s, dir)
+	if err != nil {
 		return err
 	}
 	documents := httptest.NewServer(region.NewDocumentHandler(appCallback))
@@ -60,9 +59,7 @@ func measureAgents(ctx context.Context, w io.Writer, s settings, dir string) err
 	for i, r := range releases {
 		p, err := startBenchmarkTarget(ctx, region.Options{
 			Binary: r.binary, Dir: filepath.Join(dir, fmt.Sprint("agents-", i)), Configure: func(_ int, c *config.Config) {
-				if i == 0 { // An earlier release may not know the key.
-					c.Applications.DocumentsURL = documents.URL
-				}
+				c.Applications.DocumentsURL = documents.URL
 			},
 		}, agentUsers)
 		if p != nil {

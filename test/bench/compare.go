@@ -1,16 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/netip"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"text/tabwriter"
 
 	"domicile/cmd/domicile/node/config"
@@ -28,15 +25,6 @@ func (s settings) binaries() []string {
 }
 
 var binaryLabels = []string{"", "beside: "}
-
-// scaleBaseline is the release that the goals for large operations and for a restart under load are relative to.
-const scaleBaseline = "v0.19"
-
-// isRelease reports whether the binary is the named release.
-func isRelease(ctx context.Context, binary, release string) bool {
-	version, err := exec.CommandContext(ctx, binary, "--version").Output()
-	return err == nil && strings.Contains(string(version), release+" ")
-}
 
 // startBenchmarkTargets starts a region for each binary. On error, it still returns the regions that were started, so that the
 // caller can close them.
@@ -110,13 +98,13 @@ func (p *benchmarkTarget) costsOf(row string) []float64 {
 var comparisonGoal = goal{max: 1.1}
 
 // printComparison prints the first region's time and memory usage relative to the second region's. It omits rows that
-// were not measured in both regions. The goals replace comparisonGoal for some rows.
-func (all benchmarkTargets) printComparison(w io.Writer, goals map[string]goal) {
+// were not measured in both regions.
+func (all benchmarkTargets) printComparison(w io.Writer) {
 	if len(all) < 2 {
 		return
 	}
 	fmt.Fprintf(w, "\ntime or memory of %s relative to %s, medians over the rounds\n", all[0].Binary, all[1].Binary)
-	all.printCostRatios(w, func(row string) goal { return cmp.Or(goals[row], comparisonGoal) })
+	all.printCostRatios(w, func(string) goal { return comparisonGoal })
 }
 
 // printCostRatios prints the first region's costs relative to the second region's.

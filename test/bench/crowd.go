@@ -73,7 +73,7 @@ func crowdRowNames() (names []string) {
 // measureCrowds measures the selected rows. It ignores the release beside, because each row compares a release with itself.
 func measureCrowds(ctx context.Context, w io.Writer, s settings, dir string) error {
 	s.beside = ""
-	releases, err := findComparableReleases(ctx, w, s, dir)
+	releases, err := findReleases(ctx, s, dir)
 	if err != nil {
 		return err
 	}

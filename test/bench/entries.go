@@ -41,7 +41,7 @@ func entryRowNames() (names []string) {
 // measureEntrySizes prints the heap per entry of each selected kind. That is the difference between the live heap of two real nodes,
 // whose models differ only in those entries.
 func measureEntrySizes(ctx context.Context, w io.Writer, s settings, dir string) error {
-	releases, err := findComparableReleases(ctx, w, s, dir)
+	releases, err := findReleases(ctx, s, dir)
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ type largeDirectoryBenchmark struct {
 const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
-var largeRows = append([]largeDirectoryBenchmark{
+var largeRows = []largeDirectoryBenchmark{
 	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients},
 	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients},
 	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients},
@@ -65,10 +65,6 @@ var largeRows = append([]largeDirectoryBenchmark{
 		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }),
 	},
 	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" })},
-}, searchRows...)
-
-// searchRows are measured only with the binary under test, because the release beside it may lack these pages.
-var searchRows = []largeDirectoryBenchmark{
 	{"console: people in reverse", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name"))},
 	{"console: people in reverse, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name&search=person"))},
 	{
@@ -76,14 +72,6 @@ var searchRows = []largeDirectoryBenchmark{
 		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/search?search=" + p.userName(n)[1:] }),
 	},
 	{"console: search, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/search?search=person"))},
-}
-
-// selectTargets returns the targets with which the row is measured.
-func (row largeDirectoryBenchmark) selectTargets(all benchmarkTargets) benchmarkTargets {
-	if slices.ContainsFunc(searchRows, func(other largeDirectoryBenchmark) bool { return other.name == row.name }) {
-		return all[:1]
-	}
-	return all
 }
 
 func (p *benchmarkTarget) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
@@ -115,7 +103,7 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 	for round := range largeRounds {
 		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
-			if err := row.selectTargets(all).orderForRound(round).forEach(func(p *benchmarkTarget) error {
+			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error {
 				return row.measure(ctx, p)
 			}); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
@@ -128,7 +116,7 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 	fmt.Fprint(t,
 		"operation\tclients\trequests/s\tp50 ms\tp99 ms\tCPU µs/op, all nodes\tallocations/op, all nodes\twanted p50\t\n")
 	for _, row := range rows {
-		for _, p := range row.selectTargets(all) {
+		for _, p := range all {
 			got := p.results[resultKey{row.name, row.clients}]
 			medianMillis := medianOfSamples(got, sampleP50) / 1e6
 			fmt.Fprintf(t, "%s%s\t%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\t%s\t\n", p.label, row.name, row.clients,

@@ -142,7 +142,7 @@ func usage() {
 	fmt.Fprint(flag.CommandLine.Output(),
 		`bench measures a region of three nodes against gin, raft and etcd, and compares each result with its goal.
 
-To compare a release with this tree, build its commit, which RELEASES names:
+To compare v0.42 or a later release with this tree, build its commit, which RELEASES names:
 
   git worktree add /tmp/old COMMIT && make -C /tmp/old build
   make bench ARGS="-beside /tmp/old/bin/domicile"
@@ -228,7 +228,7 @@ func measureSmallRegion(ctx context.Context, s settings, dir string) error {
 	if s.feed {
 		return all.forEach(func(p *benchmarkTarget) error { return measureFeed(ctx, os.Stdout, p) })
 	}
-	defer all.printComparison(os.Stdout, signInGoals(ctx, s))
+	defer all.printComparison(os.Stdout)
 	if s.isSelected(idleRow) {
 		if err := measureIdleCPU(ctx, os.Stdout, all, dir, s.skipBaselines); err != nil || s.only == idleRow {
 			return err
@@ -266,9 +266,7 @@ type benchCase struct {
 
 func (p *benchmarkTarget) newBenchCases(ctx context.Context) ([]benchCase, error) {
 	cases, err := p.newNoisyNeighborCases(ctx)
-	tokenCases, tokenErr := p.newTokenCases(ctx)
-	protocolCases, protocolErr := p.newProtocolCases(ctx)
-	cases, err = slices.Concat(cases, tokenCases, protocolCases), errors.Join(err, tokenErr, protocolErr)
+	cases = slices.Concat(cases, p.newTokenCases(ctx), p.newProtocolCases(ctx))
 	for _, w := range workloads {
 		cases = append(cases, benchCase{w.name, p, func(clients int, d time.Duration) sample {
 			return runClients(w.start(p, clients), d, newCPUTimer(p.pids))

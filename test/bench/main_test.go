@@ -70,7 +70,7 @@ func TestPrintComparison_includesOnlyCommonRows(t *testing.T) {
 	all[1].recordCost("dearer", 2)
 	all[0].recordCost("new", 1)
 	var report strings.Builder
-	all.printComparison(&report, nil)
+	all.printComparison(&report)
 	if _, rows, _ := strings.Cut(report.String(),
 		"rounds\n"); rows != "  same    1.00  ≤ 1.1, met\n  dearer  1.50  ≤ 1.1, MISSED\n" {
 		t.Errorf("the report is:\n%s", &report)

@@ -16,22 +16,19 @@ import (
 // operationPrefix is the name prefix of the rows that measure the CPU time of an operation on a large organization.
 const operationPrefix = "operation: "
 
-// operations lists those operations, each with its goal relative to the scaleBaseline.
-var operations = []struct {
-	isolationStep
-	goal
-}{
-	{isolationStep{"export", nil, (*isolationBench).export}, goal{max: 0.4}},
-	{accessReportStep, goal{}},
-	{isolationStep{"deletion", nil, (*isolationBench).deleteOrganization}, goal{}},
-	{isolationStep{"restore", (*isolationBench).deleteOrganization, (*isolationBench).restoreOrganization}, goal{max: 0.6}},
-	{isolationStep{"move", (*isolationBench).prepareMove, func(b *isolationBench, ctx context.Context) error {
+// operations lists those operations.
+var operations = []isolationStep{
+	{"export", nil, (*isolationBench).export},
+	accessReportStep,
+	{"deletion", nil, (*isolationBench).deleteOrganization},
+	{"restore", (*isolationBench).deleteOrganization, (*isolationBench).restoreOrganization},
+	{"move", (*isolationBench).prepareMove, func(b *isolationBench, ctx context.Context) error {
 		return b.MoveOrganization(ctx, b.org, b.destination.Region, 0)
-	}}, goal{max: 0.6}},
-	{isolationStep{"import", (*isolationBench).writeImportFile, (*isolationBench).importUsers}, goal{max: 0.5}},
+	}},
+	{"import", (*isolationBench).writeImportFile, (*isolationBench).importUsers},
 }
 
-// cpuGoals limits the CPU time of operations that the scaleBaseline lacks, in seconds. They are measured only with the binary under test.
+// cpuGoals limits the CPU time of operations, in seconds.
 var cpuGoals = map[string]goal{accessReportStep.name: {max: 10}}
 
 // fullLogsRows lists the operations that carry an organization's history.
@@ -46,7 +43,7 @@ func operationRowNames() (names []string) {
 
 // measureOperations prints the CPU time of the selected operations. Each cluster has one node, and serves nothing else.
 func measureOperations(ctx context.Context, w io.Writer, s settings, dir string) error {
-	releases, err := findComparableReleases(ctx, w, s, dir)
+	releases, err := findReleases(ctx, s, dir)
 	if err != nil {
 		return err
 	}
@@ -76,25 +73,18 @@ func measureOperations(ctx context.Context, w io.Writer, s settings, dir string)
 		benches, all = append(benches, b), append(all, b.benchmarkTarget)
 	}
 	fmt.Fprintf(w, "\nOperations on %d users, with one node in each cluster\n", s.large)
-	goals := make(map[string]goal)
 	for _, operation := range operations {
 		row := operationPrefix + operation.name
 		if !s.isSelected(row) {
 			continue
 		}
-		measured := benches
-		if _, isNew := cpuGoals[operation.name]; isNew {
-			measured = benches[:1]
-		} else if isRelease(ctx, s.beside, scaleBaseline) && !s.fullLogs { // That release keeps less history.
-			goals[row] = operation.goal
-		}
-		for _, b := range measured {
-			if err := b.measureCPUTime(ctx, w, operation.isolationStep); err != nil {
+		for _, b := range benches {
+			if err := b.measureCPUTime(ctx, w, operation); err != nil {
 				return fmt.Errorf("%s%s: %w", b.label, row, err)
 			}
 		}
 	}
-	all.printComparison(w, goals)
+	all.printComparison(w)
 	return nil
 }
 

@@ -85,8 +85,7 @@ func userDocument(name string) []byte {
 }
 
 // Users are created with Bulk requests, which are three times as efficient as individual requests. Many clients send
-// these requests in parallel, because some releases process the operations of a Bulk request sequentially. The
-// operations of all requests in flight must fit in the leader's queue together.
+// these requests in parallel. The operations of all requests in flight must fit in the leader's queue together.
 const (
 	populateClients   = 60
 	populateBatchSize = 60

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/internal/api"
 )
 
@@ -20,28 +19,20 @@ const protocolUsers = 500
 // maxSignInClients limits concurrent sign-ins, because a node refuses more if 64 are waiting for one identity provider.
 const maxSignInClients = 64
 
-// samlBaseline is the release that the goals for the CPU time of a SAML sign-in are relative to.
-const samlBaseline = "v0.41"
-
 // protocolRow is the benchmark of one kind of sign-in.
 type protocolRow struct {
 	name, slug string
-	level      uint64 // of the first release that supports it
 	connect    func(context.Context, *benchmarkTarget) (*signInBench, error)
-	goal       goal // for the CPU time relative to the samlBaseline
 }
 
 // protocolRows lists the benchmarks of a whole sign-in. Only their CPU times can be compared: the identity providers share the
 // cores with the nodes, and signing a SAML response takes much longer than signing an ID token.
 var protocolRows = []protocolRow{
-	{oidcSignIn, "oidc", 0, newSignInBench, comparisonGoal},
-	{samlSignIn, "saml", command.Level13, samlSetup{}.connect, goal{max: 0.8}},
-	{samlSignIn + ", signed twice", "saml-twice", command.Level13, samlSetup{signsResponse: true}.connect, goal{max: 0.9}},
-	{
-		samlSignIn + ", encrypted", "saml-encrypted", command.Level13, samlSetup{signsResponse: true, usesOurKey: true}.connect,
-		goal{max: 0.9},
-	},
-	{samlSignIn + ", 150 groups", "saml-groups", command.Level13, samlSetup{groups: 150}.connect, goal{max: 0.9}},
+	{oidcSignIn, "oidc", newSignInBench},
+	{samlSignIn, "saml", samlSetup{}.connect},
+	{samlSignIn + ", signed twice", "saml-twice", samlSetup{signsResponse: true}.connect},
+	{samlSignIn + ", encrypted", "saml-encrypted", samlSetup{signsResponse: true, usesOurKey: true}.connect},
+	{samlSignIn + ", 150 groups", "saml-groups", samlSetup{groups: 150}.connect},
 }
 
 func isProtocolRow(name string) bool {
@@ -53,28 +44,9 @@ func cpuCostRow(key resultKey) string {
 	return fmt.Sprintf("%s, %d clients, CPU time", key.name, key.clients)
 }
 
-// signInGoals returns the goals for the CPU time of sign-ins. It returns nil unless -beside names the samlBaseline.
-func signInGoals(ctx context.Context, s settings) map[string]goal {
-	if !isRelease(ctx, s.beside, samlBaseline) {
-		return nil
-	}
-	goals := make(map[string]goal)
+// newProtocolCases returns a case for each of the protocolRows.
+func (p *benchmarkTarget) newProtocolCases(ctx context.Context) (cases []benchCase) {
 	for _, row := range protocolRows {
-		goals[cpuCostRow(resultKey{row.name, maxSignInClients})] = row.goal
-	}
-	return goals
-}
-
-// newProtocolCases returns a case for each of the protocolRows that the target's release supports.
-func (p *benchmarkTarget) newProtocolCases(ctx context.Context) (cases []benchCase, err error) {
-	status, err := p.Nodes[0].FetchStatus(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, row := range protocolRows {
-		if status.Level < row.level {
-			continue
-		}
 		setUp := sync.OnceValues(func() (client, error) { return p.newSignInClient(ctx, row.slug, row.connect) })
 		cases = append(cases, benchCase{row.name, p, func(count int, d time.Duration) sample {
 			signIn, err := setUp()
@@ -84,7 +56,7 @@ func (p *benchmarkTarget) newProtocolCases(ctx context.Context) (cases []benchCa
 			return runClients(slices.Repeat([]client{signIn}, count), d, newCPUTimer(p.pids))
 		}})
 	}
-	return cases, nil
+	return cases
 }
 
 // newSignInClient creates an organization with a connection, and returns a client that signs in its next user. The client is

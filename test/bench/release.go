@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"time"
 
@@ -19,9 +18,8 @@ type release struct {
 	level  uint64
 }
 
-// findComparableReleases returns the binaries under test with their levels. It leaves out a release beside that is older than the
-// scaleBaseline, because that may lack commands which the models and the large operations need.
-func findComparableReleases(ctx context.Context, w io.Writer, s settings, dir string) (all []release, err error) {
+// findReleases returns the binaries under test with their levels.
+func findReleases(ctx context.Context, s settings, dir string) (all []release, err error) {
 	for i, binary := range s.binaries() {
 		level, err := findLevel(ctx, binary, dir)
 		switch {
@@ -29,8 +27,6 @@ func findComparableReleases(ctx context.Context, w io.Writer, s settings, dir st
 			return nil, fmt.Errorf("find the level of %s: %w", binary, err)
 		case level > levels.Max:
 			return nil, fmt.Errorf("%s has level %d, which is newer than this benchmark", binary, level)
-		case level < levels.V0_19 && i > 0:
-			fmt.Fprintf(w, "\n%s is older than %s, so the next rows are not compared with it\n", binary, scaleBaseline)
 		default:
 			all = append(all, release{binary, binaryLabels[i], level})
 		}

@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,18 +19,12 @@ func TestReport_failsIfRequestFailed(t *testing.T) {
 }
 
 func TestComparison_judgesSignInsByCPUTime(t *testing.T) {
-	beside := filepath.Join(t.TempDir(), "domicile")
-	for version, want := range map[string]string{samlBaseline: "0.85  ≤ 0.8, MISSED", "v0.19": "0.85  ≤ 1.1, met"} {
-		if err := os.WriteFile(beside, []byte("#!/bin/sh\necho domicile version "+version+" '(commit)'\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		all := benchmarkTargets{{Region: new(region.Region), results: results{}}, {Region: new(region.Region), results: results{}}}
-		all.addSample(all[0], resultKey{samlSignIn, 64}, sample{rate: 100, cpu: 85})
-		all.addSample(all[1], resultKey{samlSignIn, 64}, sample{rate: 100, cpu: 100})
-		var report strings.Builder
-		all.printComparison(&report, signInGoals(t.Context(), settings{beside: beside}))
-		if !strings.Contains(report.String(), samlSignIn+", 64 clients, CPU time  "+want) {
-			t.Errorf("beside %s, the report lacks %q:\n%s", version, want, &report)
-		}
+	all := benchmarkTargets{{Region: new(region.Region), results: results{}}, {Region: new(region.Region), results: results{}}}
+	all.addSample(all[0], resultKey{samlSignIn, 64}, sample{rate: 100, cpu: 85})
+	all.addSample(all[1], resultKey{samlSignIn, 64}, sample{rate: 100, cpu: 100})
+	var report strings.Builder
+	all.printComparison(&report)
+	if !strings.Contains(report.String(), samlSignIn+", 64 clients, CPU time  0.85  ≤ 1.1, met") {
+		t.Errorf("the report is:\n%s", &report)
 	}
 }

@@ -14,8 +14,6 @@ const (
 	restartTimeout = 20 * time.Minute
 	pollInterval   = 5 * time.Millisecond
 	restartRounds  = 3
-	// restartBaseline is the release that the goals for restart times are relative to.
-	restartBaseline = "v0.11"
 )
 
 // measureIdleRestarts restarts each region after it has finished its snapshots. Only one region runs at a time, and none is
@@ -66,34 +64,6 @@ func measureRestart(ctx context.Context, w io.Writer, p *benchmarkTarget, row st
 	p.recordCost(row, elapsed)
 	fmt.Fprintf(w, "%s%s: first acknowledged write %.2f s after all nodes were killed\n", p.label, row, elapsed)
 	return p.AwaitReady(ctx)
-}
-
-// restartGoals returns the goals for the ratios of restart times. It returns nil unless -beside names the restartBaseline.
-func restartGoals(ctx context.Context, s settings) map[string]goal {
-	if !isRelease(ctx, s.beside, restartBaseline) {
-		return nil
-	}
-	goals := map[string]goal{largePrefix + largeRestart: {max: 0.5}, largePrefix + largeBusyRestart: {max: 0.5}}
-	if s.million {
-		goals[largePrefix+largeBusyRestart] = goal{max: 0.25}
-	}
-	return goals
-}
-
-// printBusyRestartRatio compares the restart under load with the idle restart of the other release, if both were measured.
-func printBusyRestartRatio(ctx context.Context, w io.Writer, all benchmarkTargets) {
-	if len(all) < 2 {
-		return
-	}
-	busy, idle := medianOf(all[0].costsOf(largePrefix+largeBusyRestart)), medianOf(all[1].costsOf(largePrefix+largeRestart))
-	if busy == 0 {
-		return
-	}
-	var wanted goal
-	if isRelease(ctx, all[1].Binary, scaleBaseline) {
-		wanted.max = 2
-	}
-	fmt.Fprintf(w, "restart under load / idle restart of %s: %.2f  %s\n", all[1].Binary, busy/idle, wanted.evaluate(busy/idle))
 }
 
 // measureSingleNodeStartup starts one node while no others are running, measures how long it takes to load its data, and then

@@ -71,7 +71,7 @@ func measureModel(ctx context.Context, w io.Writer, s settings, dir string) erro
 			return err
 		}
 	}
-	releases, err := findComparableReleases(ctx, w, s, dir)
+	releases, err := findReleases(ctx, s, dir)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func measureModel(ctx context.Context, w io.Writer, s settings, dir string) erro
 		}
 	}
 	fmt.Fprintf(w, "\nA SaaS with %d organizations, %d users and a year of history; nodes: %d\n", shape.Organizations, shape.Users, nodes)
-	defer all.printComparison(w, nil)
+	defer all.printComparison(w)
 	return all.measureModelRows(ctx, w, s)
 }
 

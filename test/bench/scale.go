@@ -56,7 +56,7 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 	if err != nil {
 		return err
 	}
-	defer all.printComparison(w, restartGoals(ctx, s))
+	defer all.printComparison(w)
 	if err := all.forEach(func(p *benchmarkTarget) error { return populateLargeRegion(ctx, w, p, s) }); err != nil {
 		return err
 	}
@@ -82,7 +82,6 @@ func measureLargeRegions(ctx context.Context, w io.Writer, s settings, dir strin
 		if err := measureIdleRestarts(ctx, w, all, largePrefix+largeRestart); err != nil {
 			return err
 		}
-		printBusyRestartRatio(ctx, w, all)
 	}
 	return nil
 }

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"domicile/fsm/command"
 )
 
 const (
@@ -61,11 +59,8 @@ type tokenBench struct {
 	jwts             []string // access tokens for the API, one for each refresh token
 }
 
-// newTokenCases returns a case for each of the tokenRows, or nothing for a release without APIs.
-func (p *benchmarkTarget) newTokenCases(ctx context.Context) (cases []benchCase, err error) {
-	if status, err := p.Nodes[0].FetchStatus(ctx); err != nil || status.Level < command.Level11 {
-		return nil, err
-	}
+// newTokenCases returns a case for each of the tokenRows.
+func (p *benchmarkTarget) newTokenCases(ctx context.Context) (cases []benchCase) {
 	setUp := sync.OnceValues(func() (*tokenBench, error) { return newTokenBench(ctx, p) })
 	for _, row := range tokenRows {
 		cases = append(cases, benchCase{row.name, p, func(clients int, d time.Duration) sample {
@@ -76,7 +71,7 @@ func (p *benchmarkTarget) newTokenCases(ctx context.Context) (cases []benchCase,
 			return b.measure(ctx, row.introspect, row.resource, clients, d)
 		}})
 	}
-	return cases, nil
+	return cases
 }
 
 func newTokenBench(ctx context.Context, p *benchmarkTarget) (b *tokenBench, err error) {

@@ -112,12 +112,10 @@ func (b *Builder) seal(o *Organization, row directory.SecretRow, secret string) 
 // linkAccount signs a user in for the first time.
 func (b *Builder) linkAccount(u User) {
 	signIn := b.newSignIn(u, b.Now())
-	if b.Level >= command.Level15 {
-		given, family := u.names()
-		signIn.Link = command.LinkUpdate{
-			Evidence: directory.EvidenceUserName,
-			Account:  directory.Account{Recorded: true, Source: directory.SourceSub, Email: u.Email(), Name: given + " " + family},
-		}
+	given, family := u.names()
+	signIn.Link = command.LinkUpdate{
+		Evidence: directory.EvidenceUserName,
+		Account:  directory.Account{Recorded: true, Source: directory.SourceSub, Email: u.Email(), Name: given + " " + family},
 	}
 	b.addSignIn(u, signIn)
 }

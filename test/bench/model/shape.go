@@ -23,7 +23,6 @@ type Shape struct {
 	Disconnected bool
 	// LogsOnly makes two shapes that differ in one kind of history differ only in the entries of its log. The history ends so early
 	// that no session or event is left, sync entries have no documents, and every organization has counts for every day.
-	// It requires Disconnected, because older releases drop expired events only when an organization changes.
 	// Such a ledger cannot be continued.
 	LogsOnly bool
 }
