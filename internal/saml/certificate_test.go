@@ -112,8 +112,8 @@ func TestVerify_acceptsNegativeSerialNumbers(t *testing.T) {
 			f.wantSignedBy(key, "")
 		}
 		if all := f.sp.Provider.Certificates; !slices.Contains(all, string(negative.Certificate)) ||
-			!saml.Expiry(all...).Equal(f.sp.Now.AddDate(20, 0, 0)) || saml.CheckSerialNumbers(all) == nil {
-			t.Error("the certificate was changed, or its expiry or serial number was not read")
+			!saml.Expiry(all...).Equal(f.sp.Now.AddDate(20, 0, 0)) {
+			t.Error("the certificate was changed, or its expiry was not read")
 		}
 	}
 }

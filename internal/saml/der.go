@@ -40,15 +40,6 @@ func withPositiveSerial(der []byte) []byte {
 	return patched
 }
 
-// CheckSerialNumbers rejects certificates with a negative serial number. A node of v0.19 cannot verify any signature of a
-// connection that has one.
-func CheckSerialNumbers(certificates []string) error {
-	if slices.ContainsFunc(certificates, func(der string) bool { return string(withPositiveSerial([]byte(der))) != der }) {
-		return message.Errorf("a certificate has a negative serial number, which is supported only once all nodes have been upgraded")
-	}
-	return nil
-}
-
 // The encoded object identifiers of PKCS #7's content types.
 var (
 	pkcs7Data       = []byte("\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01")
