@@ -1,7 +1,6 @@
 package oidc
 
 import (
-	"cmp"
 	"context"
 
 	"domicile/fsm/command"
@@ -69,59 +68,89 @@ func (s *Service) findOrCreateUser(
 		if !ok {
 			return resolvedUser{}, newRefusal(ReasonConnectionChanged, nil)
 		}
-		result, refusal := s.decideUser(ctx, view, connection, id)
-		id.address = id.Address(o, connection)
-		s.test.retryWithNewIDs(view, connection, id, &result)
-		s.test.recordMatch(view, connection, id, &result)
-		if refusal == nil && result.Cause != 0 {
-			return resolvedUser{}, s.holdSignIn(ctx, view, connection, id, &result)
+		result, refusal := s.matchAccount(ctx, view, o, connection, id)
+		if refusal == nil && result.NewUser != nil {
+			result.User, refusal = s.admitNewcomer(ctx, o, connection, id, result.NewUser)
 		}
-		if refusal == nil && lacksGoogleUser(o, connection, &result) {
-			refusal = newMatchRefusal(&result, id)
-			refusal.IsKeptOut = view.IsGoogleAccountKeptOut(o, id.ExternalID, directory.Fold(id.address))
-			if !refusal.IsKeptOut && s.lookUpAtGoogle(ctx, connection, id) {
-				continue
-			}
-		}
-		if refusal = cmp.Or(refusal, checkMatch(o, &result, id)); refusal != nil {
-			return resolvedUser{}, refusal
-		}
-		if result.NewUser != nil {
-			if refusal := id.groups.checkLimit(); refusal != nil {
-				return resolvedUser{}, refusal
-			}
-			result.User, err = s.createUser(ctx, connection, *result.NewUser)
-		}
-		switch directory.KindOf(err) {
-		case 0:
-			if result.NewUser != nil && o.IsExternalIDBlocked(result.NewUser.ExternalID) {
-				// The ledger has created the user blocked, so that an owner has somebody to unblock.
-				return resolvedUser{}, newRefusal(ReasonBlocked, nil).withRule(directory.RuleLimits).withUser(result.User.ID)
-			}
-			groups := id.groups.compareWith(o, connection.ID, result.User)
-			if refusal := groups.checkLimit(); refusal != nil {
-				return resolvedUser{}, refusal.withUser(result.User.ID)
-			}
-			return resolvedUser{result, o.Record().SignIn, groups}, nil
-		case directory.KindConflict: // a concurrent request created the user, so retry
-		case directory.KindUnavailable, directory.KindExpired:
-			return resolvedUser{}, newRefusal(ReasonUnavailable, err)
+		switch refusal {
+		case nil:
+			return resolveGroups(o, connection, id, result)
+		case decideAgain:
 		default:
-			return resolvedUser{}, newRefusal(ReasonInternal, err)
+			return resolvedUser{}, refusal
 		}
 	}
 	return resolvedUser{}, newRefusal(ReasonNewcomerTaken, nil)
 }
 
-// checkMatch returns the refusal for an account that has no user and cannot get one.
-func checkMatch(o *state.Organization, result *match.Result, id *identity) *Refusal {
+// decideAgain is what a step of findOrCreateUser returns if the account may have got a user since the view was taken.
+var decideAgain = new(Refusal)
+
+// matchAccount returns the account's user, or the user to create. It holds or refuses any other sign-in.
+func (s *Service) matchAccount(
+	ctx context.Context, view *state.View, o *state.Organization, connection *directory.Connection, id *identity,
+) (match.Result, *Refusal) {
+	result, refusal := s.decideUser(ctx, view, connection, id)
+	id.address = id.Address(o, connection)
+	s.test.retryWithNewIDs(view, connection, id, &result)
+	s.test.recordMatch(view, connection, id, &result)
 	switch {
+	case refusal != nil:
+		return result, refusal
+	case result.Cause != 0:
+		return result, s.holdSignIn(ctx, view, connection, id, &result)
+	case lacksGoogleUser(o, connection, &result):
+		return result, s.askGoogle(ctx, view, o, connection, id, &result)
 	case result.Refusal != 0:
-		return newMatchRefusal(result, id)
-	case result.NewUser != nil && o.Record().Suspended:
-		return newRefusal(ReasonSuspended, nil)
+		return result, newMatchRefusal(&result, id)
 	}
-	return nil
+	return result, nil
+}
+
+// askGoogle lets the Google sync look up an account that lacks a user, unless it keeps the account out.
+func (s *Service) askGoogle(
+	ctx context.Context, view *state.View, o *state.Organization, connection *directory.Connection, id *identity, result *match.Result,
+) *Refusal {
+	refusal := newMatchRefusal(result, id)
+	refusal.IsKeptOut = view.IsGoogleAccountKeptOut(o, id.ExternalID, directory.Fold(id.address))
+	if !refusal.IsKeptOut && s.lookUpAtGoogle(ctx, connection, id) {
+		return decideAgain
+	}
+	return refusal
+}
+
+// admitNewcomer creates a just-in-time user, unless the organization is suspended or the account has too many groups.
+func (s *Service) admitNewcomer(
+	ctx context.Context, o *state.Organization, connection *directory.Connection, id *identity, fields *command.UserFields,
+) (*directory.User, *Refusal) {
+	if o.Record().Suspended {
+		return nil, newRefusal(ReasonSuspended, nil)
+	}
+	if refusal := id.groups.checkLimit(); refusal != nil {
+		return nil, refusal
+	}
+	user, err := s.createUser(ctx, connection, *fields)
+	switch kind := directory.KindOf(err); {
+	case kind == directory.KindConflict: // A concurrent request has created the user.
+		return nil, decideAgain
+	case kind == directory.KindUnavailable, kind == directory.KindExpired:
+		return nil, newRefusal(ReasonUnavailable, err)
+	case err != nil:
+		return nil, newRefusal(ReasonInternal, err)
+	case o.IsExternalIDBlocked(fields.ExternalID):
+		// The ledger has created the user blocked, so that an owner has somebody to unblock.
+		return nil, newRefusal(ReasonBlocked, nil).withRule(directory.RuleLimits).withUser(user.ID)
+	}
+	return user, nil
+}
+
+// resolveGroups completes an admitted sign-in with the update of the user's groups.
+func resolveGroups(o *state.Organization, connection *directory.Connection, id *identity, result match.Result) (resolvedUser, *Refusal) {
+	groups := id.groups.compareWith(o, connection.ID, result.User)
+	if refusal := groups.checkLimit(); refusal != nil {
+		return resolvedUser{}, refusal.withUser(result.User.ID)
+	}
+	return resolvedUser{result, o.Record().SignIn, groups}, nil
 }
 
 // decideUser returns the user that an identity belongs to. It calls the UserInfo endpoint only if claims that the ID token lacks
