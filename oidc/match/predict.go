@@ -9,37 +9,26 @@ import (
 )
 
 // Predict returns the identity that a connection's identity provider would send for a user, for previews. The user's link at
-// the connection may be nil; the identity provider's data is then assumed to match the user's record.
+// the connection may be nil. Names and addresses that no link has recorded are assumed to match the user's record.
 func Predict(o *state.Organization, connection *directory.Connection, user *directory.User, link *directory.Link) Identity {
 	address := cmp.Or(user.Email(), user.UserName)
 	id := Identity{
-		ExternalID: user.ExternalID, UserNames: []string{user.UserName}, Name: user.PersonalName(),
-		Emails: []string{address}, EmailVerified: true, Domain: EmailDomain(address),
+		IDs: []directory.AccountID{{Source: "unknown", Subject: "unknown:" + string(user.ID)}}, ExternalID: user.ExternalID, EmailVerified: true,
 	}
-	if link == nil {
-		id.IDs = []directory.AccountID{{Source: "unknown", Subject: "unknown:" + string(user.ID)}}
-		return id
-	}
-	if org := o.Record(); !IsOrganizationDomain(org, id.Domain) && len(org.Domains) > 0 {
-		id.Domain = org.Domains[0] // the account has signed in before, so it must be in one of the organization's domains
-	}
-	last := link.WithSource(connection).Account
-	id.Qualifier, id.Name = last.Qualifier, cmp.Or(last.Name, id.Name)
-	id.Emails[0] = cmp.Or(last.Email, address)
-	kind, value, _ := strings.Cut(link.Subject, ":")
-	if connection.IsSAML() && last.Source == "" && kind+":" != directory.SubjectID {
-		id.NameID = value
-		if kind+":" == directory.SubjectAddress && !hasName(user, value) && o.HadName(user.ID, value) {
-			id.NameID = address // the identity provider has the user's new address too
-			id.Emails[0] = address
+	domain, last := EmailDomain(address), directory.Account{}
+	if link != nil {
+		id, last = repeatSignIn(connection, link), link.Account
+		if org := o.Record(); !IsOrganizationDomain(org, domain) && len(org.Domains) > 0 {
+			domain = org.Domains[0] // The account has signed in before, so it must be in one of the organization's domains.
 		}
-		return id
 	}
-	id.IDs = []directory.AccountID{{Source: last.Source, Subject: link.Subject}}
-	if last.Other.Subject != "" {
-		id.IDs = append(id.IDs, last.Other)
+	id.Name, id.Emails, id.Domain = cmp.Or(last.Name, user.PersonalName()), []string{cmp.Or(last.Email, address)}, domain
+	if id.UserNames == nil {
+		id.UserNames = []string{user.UserName}
 	}
-	id.ExternalID = cmp.Or(ExternalIDAmong(connection, id.IDs), id.ExternalID) // The user may not have the account's ID yet.
+	if isAddress(id.NameID) && !hasName(user, id.NameID) && o.HadName(user.ID, id.NameID) {
+		id.NameID, id.UserNames[0], id.Emails[0] = address, address, address // The identity provider has the new address too.
+	}
 	return id
 }
 
