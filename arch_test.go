@@ -56,7 +56,7 @@ var importTable = map[string][]string{
 	"fsm/record":    {"fsm/directory", "fsm/levels", "fsm/wire"},
 	"fsm/command":   {"fsm/directory", "fsm/levels", "fsm/record", "fsm/wire", "internal/seal"},
 	"fsm/packed":    {"fsm/directory", "fsm/tree", "fsm/wire"},
-	"fsm/state":     {"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire"},
+	"fsm/state":     {"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire", "internal/collections"},
 	"fsm/feed":      {"fsm/directory", "fsm/state"},
 
 	"service":    serviceImports,
@@ -185,6 +185,8 @@ var deterministic = map[string][]string{
 	"fsm/tree":         {"github.com/tidwall/btree"},
 	"fsm/dedup":        {},
 	"internal/message": {},
+
+	"internal/collections": {},
 }
 
 // impure lists the standard library packages, including their subpackages, that deterministic code must not import.

@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
+	"domicile/internal/collections"
 )
 
 // Feed reads the events of an organization or of the whole region.
@@ -83,7 +84,7 @@ func (f Feed) rowsAfter(after directory.EventPosition) iter.Seq[*directory.Event
 // also contain later events.
 func (f Feed) NewestBefore(before directory.EventPosition, include func(directory.EventKind) bool) iter.Seq[*directory.EventRow] {
 	// Most rows may be of other kinds, so they are skipped before they are expanded.
-	included := tree.Filter(f.rows.BackwardsFrom(eventAt(before)), func(e *event) bool { return include(e.common.Kind) })
+	included := collections.Filter(f.rows.BackwardsFrom(eventAt(before)), func(e *event) bool { return include(e.common.Kind) })
 	rows := tree.MapWhile(included, func(e *event) (*directory.EventRow, bool) { return e.row(), true })
 	if _, ok := f.sessionLog.Last(); ok && include(directory.SessionEnded) {
 		endOfCommand := packed.Successor(packed.Position{Seq: before.Seq, Ordinal: math.MaxUint32})
@@ -91,7 +92,7 @@ func (f Feed) NewestBefore(before directory.EventPosition, include func(director
 			return b.Before(a.EventPosition)
 		})
 	}
-	return tree.Filter(rows, func(row *directory.EventRow) bool { return row.Before(before) })
+	return collections.Filter(rows, func(row *directory.EventRow) bool { return row.Before(before) })
 }
 
 // Has reports whether the feed still contains any event from the command that produced the given position.

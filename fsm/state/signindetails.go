@@ -6,7 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/packed"
-	"domicile/fsm/tree"
+	"domicile/internal/collections"
 )
 
 // signInDetailsFields must come last in a row, where it takes no space unless the row has details.
@@ -55,14 +55,14 @@ func (o *Organization) SignIn(seq uint64, ordinal uint32) (*directory.SignIn, bo
 
 // RefusalsWithCandidate iterates over the refused sign-ins whose account may be a user's, newest first.
 func (o *Organization) RefusalsWithCandidate(user directory.ResourceID) iter.Seq[*directory.SignIn] {
-	return tree.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(string(user))}), func(row *directory.SignIn) bool {
+	return collections.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(string(user))}), func(row *directory.SignIn) bool {
 		return slices.Contains(row.Candidates(), user)
 	})
 }
 
 // RefusalsWithTypedEmail iterates over the refused sign-ins that have nothing but a typed address, newest first.
 func (o *Organization) RefusalsWithTypedEmail(address string) iter.Seq[*directory.SignIn] {
-	return tree.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
+	return collections.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
 		return row.HasOnlyTypedEmail() && row.TypedEmail() == address
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/tree"
+	"domicile/internal/collections"
 )
 
 // JustInTimeUsersNamed returns the just-in-time users whom a SCIM user with the given case-folded user name and addresses would
@@ -43,7 +43,7 @@ func (o *Organization) GroupsFromSignIns(user *directory.User) (groups []*direct
 
 // UsersLosingGroupsInTakeover iterates over the active just-in-time users who have groups from sign-ins.
 func (o *Organization) UsersLosingGroupsInTakeover() iter.Seq[*directory.User] {
-	return tree.Filter(o.users.FromIndex(directory.SourceJIT, 0), func(user *directory.User) bool {
+	return collections.Filter(o.users.FromIndex(directory.SourceJIT, 0), func(user *directory.User) bool {
 		return user.Source == directory.SourceJIT && user.IsActiveAtSource() && len(o.GroupsFromSignIns(user)) > 0
 	})
 }

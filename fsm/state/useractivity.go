@@ -6,7 +6,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/packed"
-	"domicile/fsm/tree"
+	"domicile/internal/collections"
 )
 
 // signInsOfNumber returns the query for the sign-ins of a user.
@@ -26,7 +26,7 @@ func (o *Organization) SignInsOf(user *directory.User) iter.Seq[*directory.SignI
 // RefusalsWithEmail iterates over the refused sign-ins that record an email address, newest first. It leaves out those
 // of RefusalsWithTypedEmail.
 func (o *Organization) RefusalsWithEmail(address string) iter.Seq[*directory.SignIn] {
-	return tree.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
+	return collections.Filter(o.FindSignIns(Refused, LogQuery{Keys: TextKeys(address)}), func(row *directory.SignIn) bool {
 		return row.Email == address && !row.HasOnlyTypedEmail()
 	})
 }
@@ -39,7 +39,7 @@ func (o *Organization) SyncChangesOf(user *directory.User, lastChange uint64) it
 		f.SkipValue() // the group before the ID
 		return f.IsText(string(user.ID))
 	}
-	return o.sync.withPayloads(tree.Filter(syncFormat.NewestFirst(q, o.sync.logs[directory.SyncChanged]), func(row *directory.SyncRow) bool {
+	return o.sync.withPayloads(collections.Filter(syncFormat.NewestFirst(q, o.sync.logs[directory.SyncChanged]), func(row *directory.SyncRow) bool {
 		return row.Resource == "User"
 	}))
 }
@@ -58,7 +58,7 @@ func (o *Organization) AuditRowsAbout(user *directory.User) iter.Seq[*directory.
 func (o *Organization) SyncFailuresOf(user *directory.User) iter.Seq[*directory.SyncRow] {
 	scimID := directory.ResourceID(o.SCIMID(user.ID))
 	q := LogQuery{Keys: []LogKey{nameKey(string(user.ID)), nameKey(string(scimID)), nameKey(user.UserName)}}
-	return o.sync.withPayloads(tree.Filter(syncFormat.OldestFirst(q, o.sync.logs[directory.SyncFailed]), func(row *directory.SyncRow) bool {
+	return o.sync.withPayloads(collections.Filter(syncFormat.OldestFirst(q, o.sync.logs[directory.SyncFailed]), func(row *directory.SyncRow) bool {
 		return row.Resource == "User" && (row.ID == user.ID || row.ID != "" && row.ID == scimID || row.ID == "" && row.Name == user.UserName)
 	}))
 }

@@ -25,17 +25,6 @@ func TakeWhile[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	}
 }
 
-// Filter yields the items of seq for which keep returns true.
-func Filter[T any](seq iter.Seq[T], keep func(T) bool) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for item := range seq {
-			if keep(item) && !yield(item) {
-				return
-			}
-		}
-	}
-}
-
 // Merge merges two sorted sequences. The before function reports whether an item from the second sequence sorts before
 // an item from the first.
 func Merge[T any](first, second iter.Seq[T], before func(T, T) bool) iter.Seq[T] {

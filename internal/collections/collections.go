@@ -1,6 +1,9 @@
 package collections
 
-import "iter"
+import (
+	"iter"
+	"slices"
+)
 
 // Map returns the results of calling f on each element. The result is never nil.
 func Map[From, To any](rows []From, f func(From) To) []To {
@@ -31,6 +34,16 @@ func Filter[T any](rows iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 			}
 		}
 	}
+}
+
+// Distinct returns the elements without repetitions, in the order in which they first appear. It is meant for short lists.
+func Distinct[T comparable](rows []T) (distinct []T) {
+	for _, row := range rows {
+		if !slices.Contains(distinct, row) {
+			distinct = append(distinct, row)
+		}
+	}
+	return distinct
 }
 
 // Count returns the number of elements in a sequence.

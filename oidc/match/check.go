@@ -79,7 +79,7 @@ func (c *LinkChecker) Check(link *directory.Link) Finding {
 		finding.Suspicion = OtherUsersID
 	}
 	if finding.Other == nil {
-		finding.Other = findFirst(distinct(append(next.Candidates, next.User)), func(u *directory.User) bool { return u.ID != user.ID })
+		finding.Other = findFirst(distinctUsers(append(next.Candidates, next.User)), func(u *directory.User) bool { return u.ID != user.ID })
 	}
 	finding.Outcome, finding.Cause = outcome, next.Cause
 	return finding

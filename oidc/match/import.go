@@ -50,7 +50,7 @@ func DecideRow(view *state.View, o *state.Organization, userName, address string
 		case result.Kind == RowNew: // An ID that nobody knows says nothing.
 			result = next
 		case next.Kind != RowNew && (next.Kind != result.Kind || !slices.Equal(next.Users, result.Users)):
-			result = RowResult{RowInDoubt, distinct(append(result.Users, next.Users...))}
+			result = RowResult{RowInDoubt, distinctUsers(append(result.Users, next.Users...))}
 		}
 	}
 	return result
@@ -96,7 +96,7 @@ func ImportedSubject(c *directory.Connection, value string) string {
 // decideRow skips the limits that conclude applies, because an import starts no session and lifts no restriction.
 func (m *matcher) decideRow() RowResult {
 	rule, v := m.applyRules()
-	users := distinct(append(v.candidates, v.user))
+	users := distinctUsers(append(v.candidates, v.user))
 	switch {
 	case rule == directory.RuleNewcomer: // The import has its own demands on a new user's address.
 		return RowResult{Kind: RowNew}

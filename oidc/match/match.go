@@ -6,6 +6,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/collections"
 )
 
 // Refusal is the reason why an account has no user.
@@ -141,16 +142,12 @@ func refuse(refusal Refusal, user *directory.User) *verdict {
 
 // hold returns a question to the owners. The refusal is what logs and previews report. Candidates may be nil or repeated.
 func hold(cause directory.HoldCause, refusal Refusal, candidates ...*directory.User) *verdict {
-	return &verdict{cause: cause, refusal: refusal, candidates: distinct(candidates)}
+	return &verdict{cause: cause, refusal: refusal, candidates: distinctUsers(candidates)}
 }
 
-func distinct(users []*directory.User) (result []*directory.User) {
-	for _, user := range users {
-		if user != nil && !slices.Contains(result, user) {
-			result = append(result, user)
-		}
-	}
-	return result
+// distinctUsers removes nil and repetitions.
+func distinctUsers(users []*directory.User) []*directory.User {
+	return slices.DeleteFunc(collections.Distinct(users), func(user *directory.User) bool { return user == nil })
 }
 
 // applyLimits refuses the accounts that get no user at all. conclude applies the limits that concern the user.

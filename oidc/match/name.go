@@ -21,7 +21,7 @@ func (m *matcher) applyNames() *verdict {
 	if refusal := m.checkUserLimits(user); refusal != 0 {
 		return fit // conclude refuses the account.
 	}
-	if others := distinct(append([]*directory.User{user, m.findOtherHolderOfID(user)}, m.findRestoredUsers()...)); len(others) > 1 {
+	if others := distinctUsers(append([]*directory.User{user, m.findOtherHolderOfID(user)}, m.findRestoredUsers()...)); len(others) > 1 {
 		return hold(directory.HoldConflictingNames, Ambiguous, others...)
 	}
 	return m.admitUnlessLinked(user, fit.evidence)
@@ -101,7 +101,7 @@ func (m *matcher) namedUsers() []*directory.User {
 	if m.trustsEmail() {
 		users = append(users, slices.DeleteFunc(m.holdersOf(m.email), func(u *directory.User) bool { return !canMatchByEmail(u) })...)
 	}
-	return slices.DeleteFunc(distinct(users), func(user *directory.User) bool { return !isPresent(user) })
+	return slices.DeleteFunc(distinctUsers(users), func(user *directory.User) bool { return !isPresent(user) })
 }
 
 // findByTrustedLogin is findByLogin without the users of other connections.

@@ -9,6 +9,7 @@ import (
 	"domicile/cluster"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 // These limits agree with the cluster, and with the shipped alerts.
@@ -141,7 +142,7 @@ func checkSeeds(e *examination) string {
 
 func checkVersions(e *examination) string {
 	members, nodes := e.runningMembers(), e.nodes()
-	versions := distinct(members, func(m api.Member) string { return m.Version })
+	versions := collections.Distinct(collections.Map(members, func(m api.Member) string { return m.Version }))
 	if len(versions) > 1 {
 		for _, m := range members {
 			e.add(Warning, m.Node, "runs "+m.Version+", unlike other nodes", "Finish the upgrade, one node at a time.")
@@ -278,7 +279,7 @@ func checkNodeKeys(e *examination, n api.NodeDiagnostics, nodes []api.NodeDiagno
 
 // groupNodes returns, for each distinct value, the names of the nodes that have it.
 func groupNodes(nodes []api.NodeDiagnostics, value func(api.NodeDiagnostics) string) (groups []string) {
-	for _, v := range distinct(nodes, value) {
+	for _, v := range collections.Distinct(collections.Map(nodes, value)) {
 		var names []string
 		for _, n := range nodes {
 			if value(n) == v {

@@ -192,12 +192,3 @@ func count(n int, noun string) string {
 }
 
 func seconds(n int64) time.Duration { return time.Duration(n) * time.Second }
-
-// distinct returns the sorted, distinct values that the rows have.
-func distinct[T any](rows []T, value func(T) string) (values []string) {
-	for _, row := range rows {
-		values = append(values, value(row))
-	}
-	slices.Sort(values)
-	return slices.Compact(values)
-}

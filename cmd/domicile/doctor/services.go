@@ -8,12 +8,13 @@ import (
 
 	"domicile/cluster/backup"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func checkMail(e *examination) string {
 	const configure = "Set mail.smtp on every node (docs/operate/mail.md#set-up-email)."
 	nodes := e.nodes()
-	servers := distinct(nodes, func(n api.NodeDiagnostics) string { return n.MailServer })
+	servers := collections.Distinct(collections.Map(nodes, func(n api.NodeDiagnostics) string { return n.MailServer }))
 	if slices.Equal(servers, []string{""}) {
 		e.add(Note, wholeRegion, "no mail server, so invitations, sign-in codes and notices are not sent", configure)
 		return ""
