@@ -113,7 +113,7 @@ func (l *auditLog) newUserFilter(query string) rowFilter[*directory.AuditRow] {
 		return rowFilter[*directory.AuditRow]{matches: func(row *directory.AuditRow) bool { return row.Actor == query || row.Subject == query }}
 	}
 	return newUserRowFilter(l.o, query, l.o.FindAuditRows, func(row *directory.AuditRow, matches userTest) bool {
-		_, actor, _ := strings.Cut(row.Actor, ":")
+		actor := directory.ParseActor(row.Actor).ID
 		names := []string{row.Subject}
 		for _, c := range row.Changes {
 			if strings.HasPrefix(row.Event, "user.") {
@@ -152,7 +152,7 @@ func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 	for _, c := range row.Changes {
 		out.Changes = append(out.Changes, api.AuditChange{Field: c.Field, Old: c.Old, New: c.New})
 	}
-	_, actor, _ := strings.Cut(row.Actor, ":")
+	actor := directory.ParseActor(row.Actor).ID
 	for _, m := range out.Mentions {
 		if m.ID == actor {
 			out.ActorName = m.Name
@@ -170,7 +170,7 @@ func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 		return resolveOrganizationMentions(l.view, l.o, row, l.deletedTeams)
 	}
 	mentions := []api.Mention{}
-	_, actor, _ := strings.Cut(row.Actor, ":")
+	actor := directory.ParseActor(row.Actor).ID
 	for _, id := range []string{actor, row.Subject} {
 		if key, ok := l.view.Key("", directory.KeyID(id)); ok {
 			mentions = append(mentions, api.Mention{ID: id, Kind: "key", Name: key.Name})
@@ -258,7 +258,7 @@ func lookupKindAndName(view *state.View, o *state.Organization, id string) (kind
 		return "connection_request", cmp.Or(effective.Name, effective.Issuer)
 	}
 	if directory.TokenID(id) == directory.GoogleToken {
-		return "token", "Google Workspace"
+		return "token", directory.GoogleActorName
 	}
 	if token, ok := o.Token(directory.TokenID(id)); ok {
 		return "token", token.Name

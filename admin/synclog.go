@@ -143,8 +143,8 @@ func toNamedSyncRow(view *state.View, o *state.Organization, row *directory.Sync
 	out.Added, out.Removed = toAPISyncMembers(o, row.Added), toAPISyncMembers(o, row.Removed)
 	if directory.IsProviderActor(row.Actor) && row.Actor != directory.GoogleActor {
 		out.ActorName = findProviderName(o)
-	} else if _, id, ok := strings.Cut(row.Actor, ":"); ok {
-		_, out.ActorName = lookupKindAndName(view, o, id)
+	} else {
+		out.ActorName = view.NameActor(o, row.Actor).Name
 	}
 	return out
 }

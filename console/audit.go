@@ -46,7 +46,7 @@ func (req *Request) newAuditRow(row api.AuditRow) auditRow {
 		known[m.ID] = req.describeMention(m)
 	}
 	actor := newActorView(row.Actor)
-	if _, id, _ := strings.Cut(row.Actor, ":"); actor.Kind == "key" && known[id].Name == admin.DefaultSetupLinkName {
+	if id := directory.ParseActor(row.Actor).ID; actor.Kind == directory.ActorKey && known[id].Name == admin.DefaultSetupLinkName {
 		actor = actorView{Kind: directory.ActorSetupLink}
 	} else if row.Actor != directory.GoogleActor && known[id].URL != "" {
 		actor = actorView{Name: known[id].Name, URL: known[id].URL}
@@ -56,7 +56,7 @@ func (req *Request) newAuditRow(row api.AuditRow) auditRow {
 		if change.Field == "protocol" && !strings.HasSuffix(row.Event, ".deleted") { // OpenID Connect is stored as ""
 			change.New = req.Language.FormatSetting(change.Field, change.New)
 		}
-		if _, id, _ := strings.Cut(change.New, ":"); change.Field == "key_created_by" {
+		if id := directory.ParseActor(change.New).ID; change.Field == "key_created_by" {
 			change.New = cmp.Or(known[id].Name, id)
 		}
 		isMentioned := func(p auditPhrase) bool { return p.Name != "" && p.Name == change.Old+change.New }

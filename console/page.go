@@ -248,9 +248,9 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 		return view
 	}
 	view = newActorView(actor)
-	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {
-		if user, err := runOp(req, api.Do.GetUser, api.None{}, id); err == nil {
-			view = actorView{Name: req.Language.FormatUserName(cmp.Or(user.DisplayName, user.UserName)), URL: req.URL("/people/" + id)}
+	if a := directory.ParseActor(actor); a.Kind == directory.ActorUser {
+		if user, err := runOp(req, api.Do.GetUser, api.None{}, a.ID); err == nil {
+			view = req.newNamedActorView(actor, cmp.Or(user.DisplayName, user.UserName))
 		}
 	}
 	if view.Kind == "provider" && view.Name == "" {
@@ -263,16 +263,16 @@ func (req *Request) lookupActor(actor string, cache map[string]actorView) actorV
 // newActorView returns an actorView without looking up the actor's name. A user is shown by ID, which works even for
 // deleted users.
 func newActorView(actor string) actorView {
-	kind, id, _ := strings.Cut(actor, ":")
+	a := directory.ParseActor(actor)
 	switch {
 	case actor == directory.GoogleActor:
-		return actorView{Kind: "provider", Name: googleName}
+		return actorView{Kind: "provider", Name: directory.GoogleActorName}
 	case directory.IsProviderActor(actor):
 		return actorView{Kind: "provider"}
-	case kind == "user":
-		return actorView{Kind: kind, Name: id}
+	case a.Kind == directory.ActorUser:
+		return actorView{Kind: a.Kind, Name: a.ID}
 	}
-	return actorView{Kind: kind}
+	return actorView{Kind: a.Kind}
 }
 
 // NewForbiddenPathMatcher returns a function that reports whether the caller is forbidden to open the page at a path.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -59,7 +58,7 @@ func nameSender(row *api.SyncRow) string {
 
 // lookupCredentialName returns the name of an identity provider's credential, or "" if it is unknown or the caller may not read it.
 func (req *Request) lookupCredentialName(actor string) string {
-	_, id, _ := strings.Cut(actor, ":")
+	id := directory.ParseActor(actor).ID
 	list, err := runOp(req, api.Do.ListScimCredentials, api.None{})
 	if i := slices.IndexFunc(list.Credentials, func(c api.ScimCredential) bool { return c.ID == id }); err == nil && i >= 0 {
 		return list.Credentials[i].Name

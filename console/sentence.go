@@ -47,15 +47,15 @@ const systemActor = "The system"
 
 // actorKinds describes the actors that have no name. An actor always starts its sentence.
 var actorKinds = map[string]string{
-	"operator": "The operator", "provider": "Your identity provider", "key": "An API key",
-	directory.ActorSetupLink: "The holder of a setup link", "break-glass": "A break-glass account",
-	"connection": "Your identity provider", "application": "An application", "": "An unknown caller",
+	directory.ActorOperator: "The operator", "provider": "Your identity provider", directory.ActorKey: "An API key",
+	directory.ActorSetupLink: "The holder of a setup link", directory.ActorBreakGlass: "A break-glass account",
+	directory.ActorConnection: "Your identity provider", directory.ActorApplication: "An application", "": "An unknown caller",
 	"jobs": systemActor, "region": systemActor, "cluster": systemActor, "oidc": systemActor, "scim": systemActor,
 	"domain recheck": systemActor,
 }
 
 func (req *Request) describeActor(actor actorView) sentencePart {
-	if actor.Kind == "user" && req.Organization.ID != "" { // the lookup failed, so the name is only an ID
+	if actor.Kind == directory.ActorUser && req.Organization.ID != "" { // the lookup failed, so the name is only an ID
 		return sentencePart{Text: req.Language.Text("A former user")}
 	}
 	if actor.Name != "" {
@@ -72,8 +72,8 @@ func (req *Request) newNamedActorView(actor, name string) actorView {
 	if name == "" || actor == directory.GoogleActor { // The API names an identity provider by guessing, but this one is known.
 		return newActorView(actor)
 	}
-	if id, isUser := strings.CutPrefix(actor, "user:"); isUser {
-		return actorView{Name: req.Language.FormatUserName(name), URL: req.URL("/people/" + id)}
+	if a := directory.ParseActor(actor); a.Kind == directory.ActorUser {
+		return actorView{Name: req.Language.FormatUserName(name), URL: req.URL("/people/" + a.ID)}
 	}
 	return actorView{Name: name}
 }

@@ -13,9 +13,6 @@ import (
 	"domicile/internal/seal"
 )
 
-// operatorActor is the actor name that the ledger records for the operator.
-const operatorActor = "operator"
-
 // requirePermission wraps an API handler so that it runs only for authenticated callers that have the required
 // permission. It stores the caller in the request context.
 func (srv *server) requirePermission(permission api.Permission, run openapi.Handler) handler {
@@ -88,7 +85,7 @@ func (srv *server) identifyCaller(c *gin.Context, linkApplies func(api.Caller) b
 
 func (srv *server) authenticateToken(c *gin.Context, token string) (api.Caller, error) {
 	if hash := srv.OperatorTokenHash(); hash != [32]byte{} && seal.EqualHash(seal.HashToken(token), hash) {
-		return api.Caller{Actor: operatorActor, Authority: api.Operator}, nil
+		return api.Caller{Actor: directory.ActorOperator, Authority: api.Operator}, nil
 	}
 	caller, err := srv.Console.AuthenticateKey(c.Request.Context(), token, c.ClientIP())
 	if directory.KindOf(err) == directory.KindUnauthenticated {

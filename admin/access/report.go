@@ -208,19 +208,14 @@ func (r *reporter) scimCredentialRows() (rows []accessreport.Row) {
 
 // actorName returns the current name of one of the organization's users or keys, and only the kind of any other actor.
 func (r *reporter) actorName(actor string) string {
-	kind, id, _ := strings.Cut(actor, ":")
-	if user := r.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
-		return user.UserName
+	switch a := r.view.NameActor(r.o, actor); {
+	case a.RegionKey != nil:
+		return directory.ActorOperator
+	case a.Kind == directory.ActorUser, a.Kind == directory.ActorKey:
+		return cmp.Or(a.UserName, a.Name, accessreport.Unknown) // unknown if erased or revoked
+	default:
+		return cmp.Or(a.Kind, accessreport.Unknown)
 	}
-	switch key, isKey := r.view.KeyByActor(r.o.Record().ID, actor); {
-	case isKey && key.Organization == "":
-		return "operator"
-	case isKey:
-		return key.Name
-	case kind == "user", kind == "key": // erased or revoked
-		return accessreport.Unknown
-	}
-	return cmp.Or(kind, accessreport.Unknown)
 }
 
 // SourceNames holds the API name of each user source, such as SCIM or invitation. The source determines who manages the user.

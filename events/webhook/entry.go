@@ -95,17 +95,14 @@ func (b *entryBuilder) addSignIn(entry *api.StreamEntry, row *directory.SignIn) 
 	}
 }
 
-const (
-	actorOperator = "operator"
-	actorKey      = "key"
-	actorSystem   = "system"
-)
-
-// actorTypes maps the first part of an actor in the ledger to its type in a log stream. All other actors are the system.
+// actorTypes maps the kind of an actor to its type in a log stream. All other actors are the system.
 var actorTypes = map[string]string{
-	"operator": actorOperator, "key": actorKey, "user": "user", "break-glass": "break_glass", directory.ActorSetupLink: "setup_link",
-	"token": "directory_sync", "client": "directory_sync", "connection": "connection", "application": "application",
+	directory.ActorUser: "user", directory.ActorKey: "key", directory.ActorBreakGlass: "break_glass", directory.ActorSetupLink: "setup_link",
+	directory.ActorToken: "directory_sync", directory.ActorClient: "directory_sync", directory.ActorConnection: "connection",
+	directory.ActorApplication: "application",
 }
+
+const actorOperator = "operator"
 
 func (b *entryBuilder) findActor(actor string) api.StreamActor {
 	found, ok := b.actors[actor]
@@ -117,30 +114,19 @@ func (b *entryBuilder) findActor(actor string) api.StreamActor {
 }
 
 func (b *entryBuilder) lookUpActor(actor string) api.StreamActor {
-	prefix, id, _ := strings.Cut(actor, ":")
-	found := api.StreamActor{Type: cmp.Or(actorTypes[prefix], actorSystem), ID: id}
-	for _, m := range b.mentions(&directory.AuditRow{Actor: actor}) {
-		found.Name = m.Name
+	a := b.view.NameActor(b.o, actor)
+	isOperator := a.Kind == directory.ActorOperator || a.RegionKey != nil
+	switch {
+	case actor == directory.ActorUserPrefix+"root": // The root user acts without an ID on the pages for passkeys.
+		a.Name = b.o.Record().RootEmail
+	case a.Kind == directory.ActorKey && a.Name == "" && !isOperator: // The key was revoked.
+		a.Name = findKeyName(b.o.FindAuditRows, a.ID)
+		isOperator = a.Name == "" && findKeyName(b.view.FindRegionAuditRows, a.ID) != ""
 	}
-	if user := b.o.UserIncludingDeleted(directory.ResourceID(id)); user != nil {
-		found.UserName = user.UserName
-	}
-	if actor == directory.ActorUserPrefix+"root" { // The root user acts without an ID on the pages for passkeys.
-		found.Name = b.o.Record().RootEmail
-	}
-	if found.Type == actorKey && found.Name == "" {
-		found.Name = findKeyName(b.o.FindAuditRows, id)
-	}
-	if found.Type == actorOperator || (found.Type == actorKey && found.Name == "" && b.isOperatorKey(id)) {
+	if isOperator {
 		return api.StreamActor{Type: actorOperator, Name: actorOperator}
 	}
-	return found
-}
-
-// isOperatorKey reports whether a key is or was one of the region's.
-func (b *entryBuilder) isOperatorKey(id string) bool {
-	_, exists := b.view.Key("", directory.KeyID(id))
-	return exists || findKeyName(b.view.FindRegionAuditRows, id) != ""
+	return api.StreamActor{Type: cmp.Or(actorTypes[a.Kind], "system"), ID: a.ID, Name: a.Name, UserName: a.UserName}
 }
 
 // findKeyName returns the name that an audit log has for a key, which may have been revoked since.

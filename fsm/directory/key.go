@@ -28,12 +28,6 @@ const (
 	maxReturnURL        = 2048
 )
 
-// Prefixes of actor strings. An actor string consists of a prefix and the ID of a key or user.
-const (
-	ActorKeyPrefix  = "key:"
-	ActorUserPrefix = "user:"
-)
-
 // Key is a credential that gives access to the API or the console without a user account. The ledger stores only a hash
 // of the secret.
 type Key struct {

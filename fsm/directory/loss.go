@@ -3,7 +3,6 @@ package directory
 import (
 	"cmp"
 	"slices"
-	"strings"
 )
 
 // Loss is a series of access revocations that one actor, such as the identity provider, made within a short period. The
@@ -222,10 +221,4 @@ func (g LossThresholds) Validate() error {
 		return Errorf(KindInvalid, "guard.window", "the window must be between one minute and one day")
 	}
 	return nil
-}
-
-// IsProviderActor reports whether actor is one of the SCIM tokens or OAuth clients of the organization's identity
-// provider.
-func IsProviderActor(actor string) bool {
-	return strings.HasPrefix(actor, "token:") || strings.HasPrefix(actor, "client:")
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
 
@@ -104,10 +105,10 @@ func formatReasons(reasons []api.Reason) []string {
 
 // formatActor returns the actor's name. For any actor but a user it adds the kind, as in: token "Okta".
 func formatActor(r *api.Reason) string {
-	switch kind, _, _ := strings.Cut(r.Actor, ":"); {
+	switch kind := directory.ParseActor(r.Actor).Kind; {
 	case r.ActorName == "":
 		return r.Actor
-	case kind == "user":
+	case kind == directory.ActorUser:
 		return r.ActorName
 	default:
 		return fmt.Sprintf("%s %q", kind, r.ActorName)
