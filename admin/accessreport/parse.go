@@ -11,9 +11,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding"
 
 	"domicile/internal/textfile"
 )
@@ -25,15 +24,13 @@ type Report struct {
 	Rows           []Row // without the row of KindReport
 }
 
-// Parse reads a report as it was downloaded, or as a spreadsheet has saved it. The encoding, the separator and the order of rows and
+// Parse reads a report as it was downloaded, or as a spreadsheet has saved it. The separator and the order of rows and
 // columns may have changed, and there may be title rows and more columns. A missing row or column is an error.
-func Parse(content []byte) (*Report, error) {
-	text, err := textfile.Decode(content)
+// For the encoding, see textfile.DecodeAs.
+func Parse(content []byte, unmarked encoding.Encoding) (*Report, error) {
+	text, err := textfile.DecodeAs(content, unmarked)
 	if err != nil {
 		return nil, fmt.Errorf("the file %w", err)
-	}
-	if !utf8.Valid(text) {
-		text, _ = charmap.Windows1252.NewDecoder().Bytes(text) // Every byte maps to a character.
 	}
 	t, err := findTable(text)
 	if err != nil {

@@ -29,7 +29,7 @@ func newReportText(rows ...string) string {
 
 func mustParse(t *testing.T, text string) *Report {
 	t.Helper()
-	report, err := Parse([]byte(text))
+	report, err := Parse([]byte(text), nil)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -45,9 +45,9 @@ func TestParse_readsWhatSpreadsheetsSave(t *testing.T) {
 		t.Fatalf("the report is %+v", want)
 	}
 	for name, text := range map[string]string{
-		"semicolons":            strings.ReplaceAll(original, ",", ";"),
-		"UTF-16 with tabs":      string(wide),
-		"Windows-1252":          strings.ReplaceAll(plain, "ë", "\xeb"),
+		"semicolons":       strings.ReplaceAll(original, ",", ";"),
+		"UTF-16 with tabs": string(wide),
+
 		"carriage returns":      strings.ReplaceAll(original, "\n", ""),
 		"title rows":            "sep=,\r\nReview of \"Q1\",,\r\n\r\n" + plain,
 		"a reviewer's column":   strings.ReplaceAll(strings.Replace(plain, "kind", "Decision,kind", 1), "\r\n", "\r\nkeep,"),
@@ -57,7 +57,7 @@ func TestParse_readsWhatSpreadsheetsSave(t *testing.T) {
 		"no empty last cells":   strings.ReplaceAll(original, ",,\r\n", "\r\n"),
 		"another time format":   strings.Replace(original, "2031-01-02T09:30:15Z", "2031-01-02 09:30:15", 1),
 	} {
-		if got, err := Parse([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := Parse([]byte(text), nil); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %v\n%+v", name, err, got)
 		}
 	}
@@ -67,7 +67,7 @@ func TestParse_rejectsIncompleteAndAmbiguousFiles(t *testing.T) {
 	original := newReportText(zoe, team, key)
 	for want, text := range map[string]string{
 		"is not an access report":            "",
-		"is not a text file":                 original + "\x00",
+		"save the file as UTF-8":             original + "\x00",
 		"has 0 rows of the kind":             header + zoe + team,
 		"has 2 rows of the kind":             original + original,
 		"has 2 rows, but the report had 3":   strings.Replace(original, team, "", 1),
@@ -78,7 +78,7 @@ func TestParse_rejectsIncompleteAndAmbiguousFiles(t *testing.T) {
 		"the time or the number of rows":     strings.Replace(original, "2030-03-31T00:00:00Z", "47573", 1),
 		"in quoted-field":                    strings.Replace(original, "CI", `"CI`, 1),
 	} {
-		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Parse([]byte(text), nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -188,7 +188,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if report, err := Parse(file.CSV); err == nil {
+		if report, err := Parse(file.CSV, nil); err == nil {
 			if differences, err := Compare(report, report); err != nil || len(differences) > 0 {
 				t.Errorf("the report differs from itself: %v %v", differences, err)
 			}

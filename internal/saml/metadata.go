@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	crewjam "github.com/crewjam/saml"
 	"golang.org/x/text/encoding/charmap"
@@ -104,8 +103,10 @@ func FileToText(raw []byte) (string, error) {
 		return "", derErr
 	}
 	text, err := textfile.Decode(addByteOrderMark(raw))
-	if err == nil && !utf8.Valid(text) {
-		text, err = charmap.Windows1252.NewDecoder().Bytes(text)
+	if err != nil {
+		// Editors save metadata in any code page, whatever it declares. That affects its names and comments, which nothing reads.
+		text, _ = charmap.Windows1252.NewDecoder().Bytes(bytes.TrimPrefix(raw, []byte("\uFEFF")))
+		text, err = textfile.Decode(text)
 	}
 	if err != nil {
 		return "", message.Errorf("the file is neither XML nor a certificate. Download it from your identity provider again")

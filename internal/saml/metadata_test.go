@@ -33,6 +33,8 @@ var savedForms = map[string]func(string) string{
 	"a line of text before": func(s string) string { return "This file has no style information.\n" + s },
 	"end-of-file character": func(s string) string { return s + "\x1a" },
 	"Windows-1252":          func(s string) string { return must(charmap.Windows1252.NewEncoder().String(s)) },
+	"Shift JIS":             strings.NewReplacer("ü", "\x81\x40").Replace,
+	"a mark before Latin-1": func(s string) string { return "\uFEFF" + strings.ReplaceAll(s, "ü", "\xFC") },
 	"UTF-16 LE": func(s string) string {
 		return must(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(s))
 	},

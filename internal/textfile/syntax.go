@@ -24,15 +24,10 @@ var expectations = []struct{ suffix, want string }{
 	{`in \u hexadecimal character escape`, `four hexadecimal digits after \u`},
 }
 
-// CheckJSON returns an error if text is not valid JSON or has a duplicate key. The error gives the position and what
+// CheckJSON returns an error if decoded text is not valid JSON or has a duplicate key. The error gives the position and what
 // was expected there. The message starts with a verb, as in "is not valid JSON: …", so that the caller can put the file
 // name before it.
 func CheckJSON(text []byte) error {
-	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
-		valid := strings.ToValidUTF8(string(text), "\x00")
-		return fmt.Errorf("contains invalid UTF-8 at %s; save the file as UTF-8",
-			formatPosition(text, strings.IndexByte(valid, 0)))
-	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return errors.New("is empty")
 	}
@@ -135,7 +130,7 @@ func describeRune(r rune) string {
 	return fmt.Sprintf("an invisible character (%U)", r)
 }
 
-// ExplainYAMLError adds a hint to a YAML error if the text contains invalid UTF-8, a Markdown code fence, or a character
+// ExplainYAMLError adds a hint to a YAML error if the text contains a Markdown code fence, or a character
 // that looks like a space but is not one. The parser's own message is misleading in these cases: it points to the wrong
 // cause, or shows two keys that look identical.
 func ExplainYAMLError(text []byte, err error) error {
@@ -145,9 +140,6 @@ func ExplainYAMLError(text []byte, err error) error {
 	lineNum := 0
 	for line := range strings.SplitSeq(string(text), "\n") {
 		lineNum++
-		if !utf8.ValidString(line) {
-			return fmt.Errorf("%w; line %d contains invalid UTF-8 (save the file as UTF-8)", err, lineNum)
-		}
 		if strings.HasPrefix(line, "```") {
 			return fmt.Errorf("%w; delete the ``` in line %d", err, lineNum)
 		}

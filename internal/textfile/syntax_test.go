@@ -27,7 +27,6 @@ func TestCheckJSON_explainsSyntaxErrors(t *testing.T) {
 		" \r\n":                  "is empty",
 		`{"a": [{"b": 1}, {"b": 2, "c": "b"}], "d": {},
 "a": 3}`: `has a duplicate key "a" at line 2, column 4`,
-		"{\"a\":\n\"caf\xe9\"}": "contains invalid UTF-8 at line 2, column 5; save the file as UTF-8",
 	} {
 		if err := CheckJSON([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
@@ -50,7 +49,6 @@ func TestExplainYAMLError_reportsInvisibleCharacters(t *testing.T) {
 		"a: b\u200b":                     "broken; line 1 contains an invisible character (U+200B)",
 		"a:\n  -\u00a0b: c":              "broken; line 2 contains a no-break space",
 		"a:\n\tb: c":                     "broken; line 2 contains a tab, but YAML requires a regular space",
-		"a: b\nc: caf\xe9":               "broken; line 2 contains invalid UTF-8 (save the file as UTF-8)",
 		"a:\tb\t\n# \u00a0\nc: x\u00a0y": "broken",
 	} {
 		if err := ExplainYAMLError([]byte(text), broken); err.Error() != want &&

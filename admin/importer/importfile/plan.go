@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/encoding"
+
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/textfile"
@@ -26,6 +28,7 @@ type Options struct {
 	Organization        string            // organization for rows that do not specify one
 	CreateOrganizations bool              // create organizations that appear in table rows but do not exist
 	Columns             map[string]string // maps fields to custom headers; an empty header skips the field
+	Encoding            encoding.Encoding // of the files without a byte-order mark; nil means UTF-8
 	Realm               string            // realm to import if the export has several
 	// SCIMReferences specifies that the IDs in SCIM lists come from the operator's own application, and should also be
 	// imported as reference IDs.
@@ -131,7 +134,10 @@ func Read(files []File, options Options) (*Plan, error) {
 	var realms keycloakExport
 	var lists scimLists
 	for _, file := range files {
-		text, err := p.decodeToUTF8(file)
+		if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
+			return nil, fmt.Errorf("%s is a workbook or an archive; save the sheet as CSV", file.Name)
+		}
+		text, err := textfile.DecodeAs(file.Content, options.Encoding)
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", file.Name, err)
 		}

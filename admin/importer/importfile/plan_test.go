@@ -60,7 +60,6 @@ func TestTable_acceptsSpreadsheetVariants(t *testing.T) {
 	for name, variant := range map[string]string{
 		"byte order mark": "\ufeff" + with("\n", "\r\n"),
 		"UTF-16 and tabs": encodeUTF16(with(",", "\t")),
-		"Windows-1252":    with("ë", "\xeb", "ü", "\xfc"),
 		"semicolons":      with(",", ";", "true", "WAHR", "false", "FALSCH", "|", ","),
 		"sep":             "sep=;\r\n" + with(",", ";"),
 		"old Mac":         with("\n", "\r"),

@@ -11,11 +11,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-
-	"domicile/internal/textfile"
 	"domicile/text"
 )
 
@@ -104,28 +100,6 @@ func normalizeHeader(header string) string {
 		}
 		return -1
 	}, header)
-}
-
-// decodeToUTF8 returns the file's content as UTF-8. Lines that are not valid UTF-8 are decoded as Windows-1252, which
-// spreadsheets use in Western locales.
-func (p *Plan) decodeToUTF8(file File) ([]byte, error) {
-	if bytes.HasPrefix(file.Content, []byte("PK\x03\x04")) || bytes.HasPrefix(file.Content, []byte("\xD0\xCF\x11\xE0")) {
-		return nil, errors.New("is a workbook or an archive; save the sheet as CSV")
-	}
-	content, err := textfile.Decode(file.Content)
-	if err != nil || utf8.Valid(content) {
-		return content, err
-	}
-	var decoded []byte
-	for line := range bytes.Lines(content) {
-		if !utf8.Valid(line) {
-			line, _ = charmap.Windows1252.NewDecoder().Bytes(line) // cannot fail, since every byte maps to a character
-		}
-		decoded = append(decoded, line...)
-	}
-	p.addNote(Source{Location: file.Name},
-		"the file is not UTF-8 and was read as Windows-1252; if names look garbled, save the file as UTF-8")
-	return decoded, nil
 }
 
 // table describes the header and columns of a CSV file.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/text/encoding"
 
 	"domicile/admin/accessreport"
 	"domicile/internal/api"
@@ -67,7 +68,8 @@ func verifyStatementInMemory(ca, name string, signed []byte) (s seal.Statement, 
 }
 
 func newAccessReportCompareCommand(t *target) *cobra.Command {
-	return &cobra.Command{
+	var unmarked encoding.Encoding
+	cmd := &cobra.Command{
 		Use:     "compare EARLIER LATER",
 		Short:   "List the access that was added, removed or changed between two reports (no running region required)",
 		Example: "domicile access-report compare 2030-q1.zip 2030-q2.zip",
@@ -82,8 +84,8 @@ func newAccessReportCompareCommand(t *target) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if reports[i], err = accessreport.Parse(file.CSV); err != nil {
-					return fmt.Errorf("%s: %w", name, err)
+				if reports[i], err = accessreport.Parse(file.CSV, unmarked); err != nil {
+					return fmt.Errorf("%s: %w", name, suggestEncodingFlag(err))
 				}
 			}
 			differences, err := accessreport.Compare(reports[0], reports[1])
@@ -93,6 +95,8 @@ func newAccessReportCompareCommand(t *target) *cobra.Command {
 			return t.print(cmd.OutOrStdout(), map[string]any{"differences": differences}, newAccessDifferenceTable(differences))
 		},
 	}
+	addEncodingFlag(cmd, &unmarked)
+	return cmd
 }
 
 func readAccessReportFile(cmd *cobra.Command, name string) (accessreport.File, error) {

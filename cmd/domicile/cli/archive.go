@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"domicile/internal/api"
+	"domicile/internal/textfile"
 )
 
 // maxEnvelope is the maximum length of an archive line in bytes. It matches the API's limit.
@@ -26,11 +27,11 @@ const maxEnvelope = 1 << 20
 // readArchive calls the handler for each part of an archive, prints progress, and returns the archive's index.
 func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelope) error) (index api.Envelope, err error) {
 	counter, lastProgress := &countingReader{Reader: in}, time.Now()
-	lines := bufio.NewScanner(counter)
+	lines := bufio.NewScanner(textfile.NewDecoder(counter))
 	lines.Buffer(nil, maxEnvelope)
 	for n := 1; lines.Scan(); n++ {
 		var e api.Envelope
-		line := bytes.Trim(lines.Bytes(), "\ufeff \t")
+		line := bytes.TrimSpace(lines.Bytes())
 		switch {
 		case len(line) == 0:
 			continue

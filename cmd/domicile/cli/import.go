@@ -51,12 +51,13 @@ func newImportCommand() *cobra.Command {
 			flags.FindEntityID = newEntityIDFinder(cmd.Context(), c)
 			plan, err := importfile.Read(files, flags.Options)
 			if err != nil {
-				return err
+				return suggestEncodingFlag(err)
 			}
 			return runImport(cmd, t, c, plan, flags.dryRun)
 		},
 	}
 	t.addFlags(cmd)
+	addEncodingFlag(cmd, &flags.Encoding)
 	f := cmd.Flags()
 	f.BoolVar(&flags.dryRun, "dry-run", false, "preview the import without changing anything")
 	f.StringVar(&flags.Organization, "organization", "",

@@ -24,7 +24,7 @@ import (
 func readAccessReport(f *regiontest.OrgFixture) ([]accessreport.Row, string) {
 	f.Env.T.Helper()
 	got := f.Env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/access-report.csv"})
-	report, err := accessreport.Parse([]byte(got.Body))
+	report, err := accessreport.Parse([]byte(got.Body), nil)
 	if err != nil {
 		f.Env.T.Fatalf("%v\n%s", err, got.Body)
 	}
