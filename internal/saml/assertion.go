@@ -34,7 +34,7 @@ type Attribute struct {
 	Values             []string
 }
 
-// newAssertion copies what we use. It ignores SessionNotOnOrAfter, which PingOne sets to five minutes.
+// newAssertion copies what we use.
 func newAssertion(verified *crewjam.Assertion, authentication *crewjam.AuthnStatement, encrypted bool) *Assertion {
 	a := &Assertion{
 		ID: verified.ID, Issued: verified.IssueInstant, UsableUntil: verified.IssueInstant.Add(ClockSkew), Encrypted: encrypted,

@@ -14,8 +14,8 @@ import (
 	"domicile/internal/textfile"
 )
 
-// This file rewrites valid SAML that the library rejects into an equivalent form that it accepts. Content that has a signature
-// is rewritten only after the signature has been verified.
+// This file rewrites SAML that the library rejects into an equivalent form that it accepts. A signature is always verified over
+// the content as it was received.
 
 const assertionNamespace = "urn:oasis:names:tc:SAML:2.0:assertion"
 
@@ -40,10 +40,13 @@ func toUTF8(document []byte) ([]byte, error) {
 	if declared := encodingDeclaration.FindSubmatch(document); declared != nil {
 		switch strings.ToLower(string(declared[1])) {
 		case "iso-8859-1":
-			return charmap.ISO8859_1.NewDecoder().Bytes(document)
+			return textfile.DecodeAs(document, charmap.ISO8859_1)
 		case "windows-1252":
-			return charmap.Windows1252.NewDecoder().Bytes(document)
+			return textfile.DecodeAs(document, charmap.Windows1252)
 		}
+	}
+	if document[0] < 0xFE { // no mark of UTF-16; the parser rejects invalid UTF-8 unless it is in a comment
+		return document, nil
 	}
 	return textfile.Decode(document)
 }
@@ -57,7 +60,10 @@ func normalize(root *etree.Element) {
 			normalize(assertion)
 		}
 	case "Assertion":
-		addMissingNameID(findChild(root, assertionNamespace, "Subject"))
+		renameChild(root, "Advice", hiddenAdvice)
+		for _, statement := range root.SelectElements("AuthnStatement") {
+			statement.RemoveAttr("SessionNotOnOrAfter") // the organization's settings decide when a session ends
+		}
 		renameKnownConditions(findChild(root, assertionNamespace, "Conditions"))
 	}
 }
@@ -65,12 +71,16 @@ func normalize(root *etree.Element) {
 // identifierAttributes hold a URI or an ID that the library compares. White space around it means nothing.
 var identifierAttributes = []string{"Destination", "Recipient", "Method", "InResponseTo", "Value"}
 
-// trimIdentifiers removes the white space around identifiers. It does not enter assertions, which may have their own signature.
+// trimIdentifiers removes the white space around identifiers, and the format of an issuer, whose value alone is compared. It does
+// not enter assertions, which may have their own signature.
 func trimIdentifiers(element *etree.Element) {
 	for i, attribute := range element.Attr {
 		if attribute.Space == "" && slices.Contains(identifierAttributes, attribute.Key) {
 			element.Attr[i].Value = trimXMLSpace(attribute.Value)
 		}
+	}
+	if element.Tag == "Issuer" {
+		element.RemoveAttr("Format")
 	}
 	if len(element.Child) == 1 && element.Tag == "Issuer" {
 		if text, ok := element.Child[0].(*etree.CharData); ok {
@@ -84,13 +94,21 @@ func trimIdentifiers(element *etree.Element) {
 	}
 }
 
-// addMissingNameID gives a subject without an identifier an empty NameID. An attribute can identify the user instead (SAML Core
-// §2.4.1), which Assertion.Profile checks.
-func addMissingNameID(subject *etree.Element) {
-	if subject != nil && !slices.ContainsFunc(subject.ChildElements(), func(child *etree.Element) bool {
-		return child.Tag == "NameID" || child.Tag == "EncryptedID" || child.Tag == "BaseID"
-	}) {
-		subject.CreateElement("NameID").Space = subject.Space
+// hiddenAdvice is the name under which the library skips an assertion's Advice, instead of rejecting what it cannot read there.
+const hiddenAdvice = "HiddenAdvice"
+
+func renameChild(assertion *etree.Element, from, to string) {
+	if child := findChild(assertion, assertionNamespace, from); child != nil {
+		child.Tag = to
+	}
+}
+
+// addMissingIssuer gives a signed response without an Issuer the expected one. The assertion must name its issuer in any case.
+func addMissingIssuer(verified *etree.Element, entityID string) {
+	if verified.Tag == "Response" && findChild(verified, assertionNamespace, "Issuer") == nil {
+		issuer := verified.CreateElement("Issuer")
+		issuer.CreateAttr("xmlns", assertionNamespace)
+		issuer.SetText(entityID)
 	}
 }
 

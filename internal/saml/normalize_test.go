@@ -234,3 +234,83 @@ func TestVerify_decryptsNameIDAndAttributeWithoutDeclarations(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func editResponse(edit func(*etree.Element)) func(*samltest.Response) {
+	return func(r *samltest.Response) { r.EditResponse = edit }
+}
+
+// addXML appends an element to the one that the path selects.
+func addXML(path, text string) func(*etree.Element) {
+	return func(root *etree.Element) {
+		document := etree.NewDocument()
+		if err := document.ReadFromString(text); err != nil {
+			panic(err)
+		}
+		root.FindElement(path).AddChild(document.Root())
+	}
+}
+
+func setAttribute(path, key, value string) func(*etree.Element) {
+	return func(root *etree.Element) { root.FindElement(path).CreateAttr(key, value) }
+}
+
+func TestVerify_acceptsDeviationsThatDoNotAffectTheSignIn(t *testing.T) {
+	const unspecified = "urn:oasis:names:tc:SAML:1.1:nameid-format:unspecified"
+	for name, change := range map[string]func(*samltest.Response){
+		"a session that has ended":      editAssertion(setAttribute("AuthnStatement", "SessionNotOnOrAfter", "2020-01-01T00:00:00Z")),
+		"a response without an issuer":  editResponse(func(r *etree.Element) { r.RemoveChild(r.SelectElement("Issuer")) }),
+		"a response's issuer format":    editResponse(setAttribute("Issuer", "Format", unspecified)),
+		"an assertion's issuer format":  editAssertion(setAttribute("Issuer", "Format", unspecified)),
+		"an indented issuer format":     editResponse(setAttribute("Issuer", "Format", " urn:oasis:names:tc:SAML:2.0:nameid-format:entity ")),
+		"the address of another client": editAssertion(setAttribute(".//SubjectConfirmationData", "Address", "192.0.2.1")),
+		"extensions":                    editResponse(addXML(".", `<samlp:Extensions><x:a xmlns:x="urn:x" xml:lang="en" x:b="c"/></samlp:Extensions>`)),
+		"a context declaration":         editAssertion(addXML(".//AuthnContext", `<saml:AuthnContextDecl><a xmlns="urn:x"/></saml:AuthnContextDecl>`)),
+		"a decision without an action":  editAssertion(addXML(".", `<saml:AuthzDecisionStatement Decision="Deny"/>`)),
+		"foreign advice":                editAssertion(addXML(".", `<saml:Advice><x:a xmlns:x="urn:x" xml:lang="en"/></saml:Advice>`)),
+		"unreadable advice":             editAssertion(addXML(".", `<saml:Advice><saml:Assertion IssueInstant="today"/></saml:Advice>`)),
+		"a comment in Latin-1":          editResponse(func(r *etree.Element) { r.CreateComment("M\xfcller") }),
+		"XML in a value": editAssertion(addXML(".", `<saml:AttributeStatement><saml:Attribute Name="a">`+
+			`<saml:AttributeValue><x:b xmlns:x="urn:x"/></saml:AttributeValue></saml:Attribute></saml:AttributeStatement>`)),
+	} {
+		t.Run(name, func(t *testing.T) {
+			forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
+				if got := f.mustVerify(protect, change); got.NameID != ada {
+					t.Errorf("%+v", got)
+				}
+			})
+		})
+	}
+}
+
+func TestVerify_checksTheAssertionsIssuerIfTheResponseHasNone(t *testing.T) {
+	forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
+		_, err := f.verify(f.respond(protect, func(r *samltest.Response) {
+			r.Issuer, r.EditResponse = "urn:example:other", func(r *etree.Element) { r.RemoveChild(r.SelectElement("Issuer")) }
+		}).Encode())
+		if problemOf(err) != saml.BadIssuer {
+			t.Errorf("%#v", err)
+		}
+	})
+}
+
+func TestVerify_rejectsAdviceThatWasAddedAfterSigning(t *testing.T) {
+	f := newFixture(t)
+	for _, advice := range []string{"<saml:Advice/>", "<saml:HiddenAdvice/>"} {
+		_, err := f.verify(f.respond(func(r *samltest.Response) { r.Tamper = addXML("Assertion", advice) }).Encode())
+		if problemOf(err) != saml.BadSignature {
+			t.Errorf("%s: %#v", advice, err)
+		}
+	}
+}
+
+// Parsers disagree about what such declarations mean.
+func TestVerify_rejectsNamespaceDeclarationsThatXMLForbids(t *testing.T) {
+	f := newFixture(t)
+	for key, value := range map[string]string{
+		"xmlns:x": "", "xmlns:y": "http://www.w3.org/XML/1998/namespace", "xmlns:xml": "urn:x", "xmlns:xmlns": "urn:x",
+	} {
+		if _, err := f.verify(f.respond(editResponse(setAttribute(".", key, value))).Encode()); problemOf(err) != saml.Malformed {
+			t.Errorf("%s=%q: %#v", key, value, err)
+		}
+	}
+}

@@ -64,7 +64,7 @@ type Response struct {
 	issuers, destinations  []string
 	issued                 string
 	algorithms             []string
-	isIndented             bool // an identifier has white space around it
+	needsRewrite           bool // the library may reject the document as it is
 }
 
 const protocolNamespace = "urn:oasis:names:tc:SAML:2.0:protocol"
@@ -87,7 +87,9 @@ func DecodeResponse(encoded string) (*Response, error) {
 			r.RequestID, r.issued = r.trim(e.attr("InResponseTo")), e.attr("IssueInstant")
 			r.destinations = append(r.destinations, r.trim(e.attr("Destination")))
 		}
-		if !e.isAdvice { // it may hold other assertions, which nothing reads (SAML Core §2.6.1)
+		if e.isAdvice { // it may hold other assertions, which nothing reads (SAML Core §2.6.1)
+			r.needsRewrite = true
+		} else {
 			r.note(e, depth)
 		}
 	})
@@ -119,6 +121,9 @@ func (r *Response) note(e *element, depth int) {
 		r.signedAsWhole = r.signedAsWhole || depth == 2 && e.Name.Space == dsig.Namespace
 	case "Issuer":
 		r.issuers = append(r.issuers, r.trim(string(e.text)))
+		if format := e.attr("Format"); format != "" && format != "urn:oasis:names:tc:SAML:2.0:nameid-format:entity" {
+			r.needsRewrite = true
+		}
 	case "SubjectConfirmationData":
 		r.destinations = append(r.destinations, trimXMLSpace(e.attr("Recipient")))
 	case "SignatureMethod", "DigestMethod", "EncryptionMethod":
@@ -129,18 +134,21 @@ func (r *Response) note(e *element, depth int) {
 // trim removes the white space around an identifier, and notes whether there was any.
 func (r *Response) trim(value string) string {
 	trimmed := trimXMLSpace(value)
-	r.isIndented = r.isIndented || trimmed != value
+	r.needsRewrite = r.needsRewrite || trimmed != value
 	return trimmed
 }
 
 // normalizedDocument returns the document to verify. The part around a signed assertion never reaches the verifier unless it is
 // signed too, so it is normalized here.
 func (r *Response) normalizedDocument() ([]byte, error) {
-	if r.signedAsWhole || !r.isIndented {
+	if r.signedAsWhole || !r.needsRewrite {
 		return r.document, nil
 	}
 	return rewrite(r.document, func(root *etree.Element) error {
 		trimIdentifiers(root)
+		if assertion := findChild(root, assertionNamespace, "Assertion"); assertion != nil {
+			renameChild(assertion, "Advice", hiddenAdvice) // the verifier restores it
+		}
 		return nil
 	})
 }

@@ -78,6 +78,7 @@ type Response struct {
 	Encrypter                   xmlenc.Encrypter // defaults to RSA-OAEP with AES-256-CBC
 
 	EditAssertion func(*etree.Element) // runs before the assertion is signed
+	EditResponse  func(*etree.Element) // runs before the response is signed
 	Tamper        func(*etree.Element) // runs on the whole response after it is signed
 }
 
@@ -100,6 +101,9 @@ func (r *Response) XML() []byte {
 	if len(r.Status) == 0 {
 		add(status, "samlp:StatusCode", "Value", StatusPrefix+"Success")
 		root.AddChild(r.protect(r.buildAssertion()))
+	}
+	if r.EditResponse != nil {
+		r.EditResponse(root)
 	}
 	if r.SignResponse {
 		r.sign(root)
