@@ -1,13 +1,16 @@
 package provider
 
 import (
-	"container/list"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"net/http"
 	"sync"
 	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -35,16 +38,16 @@ type Client struct {
 	store  *ledgerStore
 	viewer state.Viewer
 	now    func() time.Time
-	cache  providerCache
+	cache  *lru.Cache[string, *Provider] // by issuer
 }
 
 // New returns a Client. Fetched documents are written to the ledger in the background, so the caller must also call
 // Run.
 func New(deps Deps) *Client {
+	cache, _ := lru.New[string, *Provider](math.MaxInt) // Run sets the size. Only a size below 1 is an error.
 	return &Client{
 		fetch: &fetcher{http: deps.HTTP, metrics: deps.Metrics, allowHTTP: deps.Dev},
-		store: newLedgerStore(&deps), viewer: deps.Viewer, now: deps.Now,
-		cache: providerCache{byIssuer: make(map[string]*list.Element)},
+		store: newLedgerStore(&deps), viewer: deps.Viewer, now: deps.Now, cache: cache,
 	}
 }
 
@@ -63,7 +66,7 @@ func (c *Client) Run(ctx context.Context) {
 		}
 		c.store.touchUnchanged(ctx)
 		if view, err := c.viewer.View(ctx, state.Local()); err == nil {
-			c.cache.trim(view.ConnectionCount() + spareProviders)
+			c.cache.Resize(view.ConnectionCount() + spareProviders)
 		}
 	}
 }
@@ -75,7 +78,14 @@ func (c *Client) Flush(ctx context.Context) {
 }
 
 // Provider returns the cached state for an issuer, creating it if necessary.
-func (c *Client) Provider(issuer string) *Provider { return c.cache.get(issuer, c.newProvider) }
+func (c *Client) Provider(issuer string) *Provider {
+	if p, ok := c.cache.Get(issuer); ok {
+		return p
+	}
+	created := c.newProvider(issuer)
+	concurrent, _, _ := c.cache.PeekOrAdd(issuer, created)
+	return cmp.Or(concurrent, created)
+}
 
 func (c *Client) newProvider(issuer string) *Provider {
 	p := &Provider{slots: make(chan struct{}, maxConcurrency)}
