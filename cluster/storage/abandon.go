@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"domicile/internal/newfile"
 )
 
 // abandonedFile is the name of node.json from the moment that a node gives up its data until the data has been moved.
@@ -17,7 +19,7 @@ func Abandon(dir, incarnation string) (aside string, err error) {
 	if err := os.Rename(filepath.Join(dir, nodeFile), filepath.Join(dir, abandonedFile)); err != nil {
 		return "", err
 	}
-	return asideDirectory(dir, incarnation), syncDirectory(dir)
+	return asideDirectory(dir, incarnation), newfile.SyncDirectory(dir)
 }
 
 // asidePrefix starts the name of each subdirectory that holds abandoned data.
@@ -68,11 +70,11 @@ func moveAbandonedData(dir string) error {
 			return err
 		}
 	}
-	if err := errors.Join(syncDirectory(aside), syncDirectory(dir)); err != nil {
+	if err := errors.Join(newfile.SyncDirectory(aside), newfile.SyncDirectory(dir)); err != nil {
 		return err
 	}
 	if err := os.Rename(filepath.Join(dir, abandonedFile), filepath.Join(aside, nodeFile)); err != nil {
 		return err
 	}
-	return errors.Join(syncDirectory(aside), syncDirectory(dir))
+	return errors.Join(newfile.SyncDirectory(aside), newfile.SyncDirectory(dir))
 }

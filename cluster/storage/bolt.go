@@ -11,6 +11,8 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
+
+	"domicile/internal/newfile"
 )
 
 const (
@@ -102,17 +104,5 @@ func compactBoltFile(dir string, lockTimeout time.Duration) (err error) {
 	if err := os.Rename(to, from); err != nil {
 		return fmt.Errorf("compact: %w", err)
 	}
-	return syncDirectory(dir)
-}
-
-// syncDirectory calls fsync on dir, so that a power loss cannot undo the creation, renaming or removal of files in it.
-func syncDirectory(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("sync directory: %w", err)
-	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("sync directory: %w", err)
-	}
-	return nil
+	return newfile.SyncDirectory(dir)
 }

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"domicile/internal/newfile"
 )
 
 const exclusionFile = "excluded.json"
@@ -28,7 +30,7 @@ func (e Exclusion) Write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return writeDurably(filepath.Join(dir, exclusionFile), append(raw, '\n'))
+	return newfile.Write(filepath.Join(dir, exclusionFile), append(raw, '\n'))
 }
 
 // ReadExclusion returns the exclusion stored in dir, or nil if there is none for the given incarnation of the node.

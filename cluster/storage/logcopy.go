@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"domicile/internal/newfile"
 )
 
 // A log is copied in steps, and each step is one transaction. A step ends when it reaches either of these limits.
@@ -211,7 +213,7 @@ func (c *logCopy) replaceOriginal() (err error) {
 	}
 	close(c.file.replaced)
 	c.file.store, c.file.replaced = c.to, make(chan struct{})
-	if err := syncDirectory(c.config.Dir); err != nil {
+	if err := newfile.SyncDirectory(c.config.Dir); err != nil {
 		// Stop the node. Because the rename is not durable, a power loss could discard every entry that Raft stores
 		// from now on.
 		c.config.OnFailure("replace_log", err)

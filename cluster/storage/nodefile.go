@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"domicile/internal/newfile"
 	"domicile/internal/seal"
 )
 
@@ -125,7 +126,7 @@ func DisableNodeFile(dir string) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // an interrupted restore may have renamed it already
 		return err
 	}
-	return syncDirectory(dir)
+	return newfile.SyncDirectory(dir)
 }
 
 func createNodeFile(dir string, id seal.Identity) (NodeFile, error) {
@@ -170,29 +171,11 @@ func (f NodeFile) Write(dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeDurably(filepath.Join(dir, nodeFile), append(raw, '\n')); err != nil {
+	if err := newfile.Write(filepath.Join(dir, nodeFile), append(raw, '\n')); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(dir, restoringFile)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
-}
-
-// writeDurably atomically creates or replaces a file with mode 0600. After it returns successfully, the file survives a
-// power loss.
-func writeDurably(path string, content []byte) error {
-	temporary := path + ".tmp"
-	f, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(temporary, path); err != nil {
-		return err
-	}
-	return syncDirectory(filepath.Dir(path))
 }

@@ -86,7 +86,7 @@ func TestLoadNodeFile_rejectsInvalidDirectories(t *testing.T) {
 // A crash while node.json is being written leaves only the temporary file, so the next start creates a new node.json.
 func TestLoadNodeFile_recoversFromInterruptedWrite(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, nodeFile+".tmp"), []byte(`{"for`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, nodeFile+".1.partial"), []byte(`{"for`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, created, err := LoadNodeFile(dir, testIdentity); err != nil || !created {

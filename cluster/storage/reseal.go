@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/internal/newfile"
 	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
@@ -92,9 +93,11 @@ func (r *resealer) resealAtStartup(ctx context.Context) error {
 
 func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 	tick, logged := r.config.Settings.tick, ""
+	retries := pause.NewBackoff(2*tick, maxResealDelay)
 	for delay := tick; pause.For(ctx, delay) == nil; {
 		if r.isResealed() {
 			delay, logged = tick, ""
+			retries.Reset()
 			continue
 		}
 		// Check for free space first, because the node stops if it fails to write the marker.
@@ -104,13 +107,14 @@ func (r *resealer) watchKeyring(ctx context.Context, stable raft.StableStore) {
 		}
 		if err == nil || ctx.Err() != nil {
 			delay = tick
+			retries.Reset()
 			continue
 		}
 		if err.Error() != logged {
 			logged = err.Error()
 			r.logFailure(err)
 		}
-		delay = min(2*delay, maxResealDelay)
+		delay = retries.NextBackOff()
 	}
 }
 
@@ -193,7 +197,7 @@ func (r *resealer) resealSnapshots(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := errors.Join(os.RemoveAll(filepath.Join(s.dir, metas[i].ID)), syncDirectory(s.dir)); err != nil {
+		if err := errors.Join(os.RemoveAll(filepath.Join(s.dir, metas[i].ID)), newfile.SyncDirectory(s.dir)); err != nil {
 			return err
 		}
 	}

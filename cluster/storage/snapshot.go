@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"domicile/internal/newfile"
 	"domicile/internal/seal"
 )
 
@@ -68,7 +69,7 @@ func openSnapshots(config Config, tally *logByteCounter, metrics *metrics) (*sea
 		metrics: metrics,
 		logger:  logger,
 
-		syncDirectory: syncDirectory,
+		syncDirectory: newfile.SyncDirectory,
 	}, nil
 }
 

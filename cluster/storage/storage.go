@@ -13,6 +13,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"domicile/internal/newfile"
 	"domicile/internal/seal"
 )
 
@@ -190,7 +191,7 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := syncDirectory(config.Dir); err != nil {
+	if err := newfile.SyncDirectory(config.Dir); err != nil {
 		// Fail if the directory cannot be synced, because a crash could then lose raft.db and the vote stored in it.
 		return nil, err
 	}

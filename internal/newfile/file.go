@@ -64,7 +64,7 @@ func (f *File) Close() error {
 		_ = os.Remove(f.Name())
 		return err
 	}
-	return syncDirectory(filepath.Dir(f.path))
+	return SyncDirectory(filepath.Dir(f.path))
 }
 
 // Abort closes and removes the temporary file. It does nothing after Close.
@@ -76,8 +76,8 @@ func (f *File) Abort() {
 	}
 }
 
-// syncDirectory syncs a directory, so that a rename in it survives a power loss.
-func syncDirectory(path string) error {
+// SyncDirectory syncs a directory, so that a power loss cannot undo the creation, renaming or removal of files in it.
+func SyncDirectory(path string) error {
 	d, err := os.Open(path)
 	if err != nil {
 		return err

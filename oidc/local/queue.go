@@ -7,7 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"domicile/fsm/directory"
+	"domicile/internal/pause"
 	"domicile/mail"
 )
 
@@ -30,16 +33,13 @@ type emailQueue struct {
 	slots      chan struct{} // semaphore with one element per pending email
 	retryDelay time.Duration // initial delay, normally minRetryDelay
 	wg         sync.WaitGroup
-	stopping   chan struct{} // closed when the node stops, which cancels all retries
+	running    context.Context // done when the node stops, which cancels all retries
 	stop       func()
 }
 
 func newEmailQueue() *emailQueue {
-	stopping := make(chan struct{})
-	return &emailQueue{
-		slots: make(chan struct{}, maxQueuedEmails), retryDelay: minRetryDelay,
-		stopping: stopping, stop: sync.OnceFunc(func() { close(stopping) }),
-	}
+	running, stop := context.WithCancel(context.Background())
+	return &emailQueue{slots: make(chan struct{}, maxQueuedEmails), retryDelay: minRetryDelay, running: running, stop: stop}
 }
 
 // tryAcquire reserves a slot and reports whether one was free. The caller must free the slot with release.
@@ -80,16 +80,18 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 		defer s.queue.release()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lifetime)
 		defer cancel()
-		for delay := s.queue.retryDelay; ; delay = min(2*delay, maxRetryDelay) {
-			err := s.deliver(ctx, msg)
-			if err == nil {
-				return
+		delays := backoff.WithBackOff(pause.NewBackoff(s.queue.retryDelay, maxRetryDelay))
+		_, err := backoff.Retry(s.queue.running, func() (none struct{}, err error) {
+			if err = s.deliver(ctx, msg); err != nil {
+				s.deps.Logger.WarnContext(ctx, "failed to send sign-in email", slog.Any("error", err))
 			}
-			retry := !isPermanentFailure(err) && s.waitToRetry(ctx, delay)
-			s.deps.Logger.WarnContext(ctx, "failed to send sign-in email", slog.Any("error", err), slog.Bool("again", retry))
-			if !retry {
-				return
+			if isPermanentFailure(err) {
+				err = backoff.Permanent(err)
 			}
+			return none, err
+		}, delays, backoff.WithMaxElapsedTime(lifetime))
+		if err != nil {
+			s.deps.Logger.WarnContext(ctx, "gave up sending a sign-in email")
 		}
 	})
 }
@@ -99,19 +101,6 @@ func (s *Service) sendInBackground(ctx context.Context, msg mail.Message, lifeti
 func isPermanentFailure(err error) bool {
 	kind := directory.KindOf(err)
 	return kind == directory.KindInvalid || kind == directory.KindForbidden
-}
-
-// waitToRetry sleeps for d and returns true. It returns false early if ctx is done or the node is stopping.
-func (s *Service) waitToRetry(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-	case <-s.queue.stopping:
-	}
-	return false
 }
 
 // send sends an email and waits until the mail server responds or ctx is done. If ctx is done first, delivery continues

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
 // destructiveVerbs lists the names of subcommands that remove something. On a terminal, these commands ask for
@@ -114,11 +114,7 @@ func readLine(ctx context.Context, in io.Reader) (string, error) {
 // isTerminal reports whether a stream is a terminal.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
-	if !ok {
-		return false
-	}
-	_, err := unix.IoctlGetTermios(int(file.Fd()), unix.TCGETS)
-	return err == nil
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 func lowerFirst(s string) string { return strings.ToLower(s[:1]) + s[1:] }

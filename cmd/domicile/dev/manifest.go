@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"text/tabwriter"
+
+	"domicile/internal/newfile"
 )
 
 // Manifest is the content of dev.json. It has everything that a developer or a test needs to use a running dev
@@ -191,11 +193,7 @@ func (m *Manifest) write(dir string) error {
 	if err != nil {
 		return fmt.Errorf("write dev.json: %w", err)
 	}
-	next := manifestPath(dir) + ".next"
-	if err := os.WriteFile(next, append(raw, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write dev.json: %w", err)
-	}
-	return os.Rename(next, manifestPath(dir))
+	return newfile.Write(manifestPath(dir), append(raw, '\n'))
 }
 
 // findOrganization looks up a demo organization by region and slug.

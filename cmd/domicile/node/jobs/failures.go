@@ -32,9 +32,8 @@ type failureNotifier struct {
 	Deps
 	pending map[directory.OrganizationID]*pendingReport // each entry is used by one goroutine at a time
 
-	mu     sync.Mutex    // guards the fields below
-	resume time.Time     // after a mail server failure, no email is sent before this time
-	wait   time.Duration // current backoff delay
+	mu     sync.Mutex
+	server backoff // after a mail server failure, no email is sent until this is due; guarded by mu
 }
 
 // pendingReport tracks an organization whose failures have not been reported yet.
@@ -70,7 +69,7 @@ func (f *failureNotifier) run(ctx context.Context) error {
 func (f *failureNotifier) isPaused() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.Now().Before(f.resume)
+	return f.Now().Before(f.server.due)
 }
 
 // updateServerBackoff increases the backoff after a mail server failure, and resets it otherwise.
@@ -79,10 +78,9 @@ func (f *failureNotifier) updateServerBackoff(failed bool) {
 	defer f.mu.Unlock()
 	now := f.Now()
 	if !failed {
-		f.wait = 0
-	} else if !now.Before(f.resume) { // simultaneous failures increase the backoff only once
-		f.wait = min(max(2*f.wait, minServerBackoff), maxServerBackoff)
-		f.resume = now.Add(f.wait)
+		f.server.wait = 0
+	} else if !now.Before(f.server.due) { // simultaneous failures increase the backoff only once
+		f.server.increase(now, minServerBackoff, maxServerBackoff)
 	}
 }
 

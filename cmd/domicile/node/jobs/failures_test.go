@@ -159,11 +159,11 @@ func TestFailureNotifier_backsOffWhileMailServerIsDown(t *testing.T) {
 		t.Errorf("%d tries in an hour, want about 10", tries)
 	}
 	defer env.startMailServer()()
-	env.Advance(maxServerBackoff)
+	env.Advance(maxServerBackoff * 11 / 10) // with jitter
 	env.runNotifier(f)
 	env.checkRecipients("when the server is back", "bo@beta.example", "rosa@acme.example")
-	if f.wait != 0 {
-		t.Errorf("backoff is %v after a success, want 0", f.wait)
+	if f.server.wait != 0 {
+		t.Errorf("backoff is %v after a success, want 0", f.server.wait)
 	}
 }
 
