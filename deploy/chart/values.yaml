@@ -43,7 +43,6 @@ storage:
   size: 20Gi
   className: ""
 
-# GOMEMLIMIT is 95 % of the memory limit, unless extraEnv sets it.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 4Gi}

@@ -55,10 +55,9 @@ done
 lacks podAntiAffinity -f full.yaml "${restoring[@]}" -s templates/restore.yaml -s templates/check.yaml -s templates/scale.yaml
 lacks ignored -f full.yaml
 
-# GOMEMLIMIT follows the memory limit, unless there is none or the operator sets it.
-has GOMEMLIMIT
-lacks GOMEMLIMIT --set resources.limits=null
-lacks MEMORY_LIMIT_MIB --set 'extraEnv[0].name=GOMEMLIMIT,extraEnv[0].value=1GiB'
+# A node follows its container's memory limit, unless the operator sets GOMEMLIMIT.
+lacks GOMEMLIMIT
+has GOMEMLIMIT --set 'extraEnv[0].name=GOMEMLIMIT,extraEnv[0].value=1GiB'
 
 # After --reuse-values, the values that chart 0.1.0 lacked are missing. That changes nothing.
 missing=$(printf '%s=null,' check restore affinity podLabels automountServiceAccountToken initContainers \

@@ -78,11 +78,6 @@ func (s *scenario) checkOpsResponse(ctx context.Context, pod, path, text string)
 	return err
 }
 
-// checkMemoryLimit checks that the Go runtime's memory limit is 95% of the container's default limit (4 GiB).
-func (s *scenario) checkMemoryLimit(ctx context.Context) error {
-	return s.checkOpsResponse(ctx, "us-0", "/metrics", "go_gc_gomemlimit_bytes 4.096e+09")
-}
-
 // checkOpenShiftValues checks that applying the OpenShift values to an existing Helm release removes the configured
 // user and group IDs.
 func (s *scenario) checkOpenShiftValues(ctx context.Context) error {

@@ -1,9 +1,6 @@
 package main
 
-import (
-	"strconv"
-	"strings"
-)
+import "strings"
 
 // The types in this file contain only the fields of Kubernetes objects that the test reads.
 
@@ -35,7 +32,6 @@ type container struct {
 		Name          string
 		ContainerPort int
 	}
-	Resources                                   struct{ Limits struct{ Memory string } }
 	VolumeMounts                                []struct{ Name, MountPath string }
 	StartupProbe, LivenessProbe, ReadinessProbe *probe
 }
@@ -47,29 +43,15 @@ type probe struct {
 
 // downwardAPIField is a downward API reference to a field of the pod.
 type downwardAPIField struct {
-	Path             string
-	FieldRef         struct{ FieldPath string }
-	ResourceFieldRef struct{ Resource, Divisor string }
+	Path     string
+	FieldRef struct{ FieldPath string }
 }
 
 func (f downwardAPIField) resolve(p pod) string {
 	if key, ok := strings.CutPrefix(f.FieldRef.FieldPath, "metadata.annotations['"); ok {
 		return p.Metadata.Annotations[strings.TrimSuffix(key, "']")]
 	}
-	if f.ResourceFieldRef.Resource == "limits.memory" {
-		return strconv.Itoa(parseMebibytes(p.Spec.Containers[0].Resources.Limits.Memory) / parseMebibytes(
-			f.ResourceFieldRef.Divisor))
-	}
 	return map[string]string{"metadata.name": p.Metadata.Name, "metadata.namespace": namespace}[f.FieldRef.FieldPath]
-}
-
-// parseMebibytes converts a quantity with the suffix Mi or Gi to a number of mebibytes.
-func parseMebibytes(quantity string) int {
-	n, _ := strconv.Atoi(strings.TrimRight(quantity, "MGi"))
-	if strings.HasSuffix(quantity, "Gi") {
-		return n << 10
-	}
-	return n
 }
 
 type volumeClaim struct {

@@ -40,12 +40,7 @@ type step struct {
 
 var steps = []step{
 	{name: "a Secret with ca.key is rejected", helm: install + " --set keysSecret=too-much", wantErr: "holds ca.key"},
-	{
-		name:  "bootstrap a region with TLS",
-		helm:  install + " -f test/chart/values/full.yaml",
-		nodes: 3,
-		after: (*scenario).checkMemoryLimit,
-	},
+	{name: "bootstrap a region with TLS", helm: install + " -f test/chart/values/full.yaml", nodes: 3},
 	{name: "a larger size is rejected", helm: upgrade + "storage.size=40Gi", nodes: 3, wantErr: "Forbidden: updates to statefulset spec"},
 	{
 		name: "enlarge the volumes", before: (*scenario).allowExpansion, page: "volumes.md", manual: "On Kubernetes",

@@ -31,6 +31,9 @@ func newRestoreCommand() *cobra.Command {
 			if file == "" || len(sources) != 1 {
 				return UsageErrorf("specify --config FILE and exactly one of --from NAME, --backup FILE or --from-data DIR")
 			}
+			if err := node.FollowMemoryLimit(cmd.Context()); err != nil {
+				return err
+			}
 			cfg, err := config.Load(file)
 			if err != nil {
 				return err

@@ -2,19 +2,19 @@ package node
 
 import (
 	"context"
+	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path"
-	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/internal/api"
-	"domicile/internal/pause"
 )
 
 // runtimeShare is the part of the memory limit that the Go runtime may use. The rest is for the binary and the mapped log.
@@ -27,7 +27,7 @@ func newMemoryGauges() []prometheus.Collector {
 	return []prometheus.Collector{
 		gauge("domicile_memory_limit_bytes",
 			"Memory available to this process (the lower of the cgroup limit and the machine's total memory), or 0 if unknown.",
-			func() float64 { return memoryLimit(os.ReadFile) }),
+			func() float64 { return float64(memoryLimit()) }),
 		gauge("domicile_memory_budget_bytes",
 			"Memory against which live data is judged (the lower of the memory limit and the Go runtime's limit), or 0 if unknown.",
 			func() float64 { return float64(memoryBudget()) }),
@@ -36,25 +36,17 @@ func newMemoryGauges() []prometheus.Collector {
 	}
 }
 
-// followMemoryLimit tells the Go runtime the memory limit, and each later change until ctx is done. It does nothing if GOMEMLIMIT is
+// FollowMemoryLimit tells the Go runtime the memory limit, and each later change until ctx is done. It does nothing if GOMEMLIMIT is
 // set in the environment.
-func followMemoryLimit(ctx context.Context) {
-	if os.Getenv("GOMEMLIMIT") != "" {
-		return
-	}
-	told := 0.0
-	tell := func() {
-		if limit := memoryLimit(os.ReadFile); limit > 0 && limit != told {
-			told = limit
-			debug.SetMemoryLimit(int64(limit * runtimeShare))
-		}
-	}
-	tell()
-	go func() {
-		for pause.For(ctx, 10*time.Second) == nil {
-			tell()
-		}
-	}()
+func FollowMemoryLimit(ctx context.Context) error {
+	_, err := memlimit.Set(memlimit.WithRatio(runtimeShare), memlimit.WithRefreshInterval(ctx, 10*time.Second),
+		memlimit.WithProvider(func() (uint64, error) {
+			if limit := memoryLimit(); limit > 0 {
+				return limit, nil
+			}
+			return 0, memlimit.ErrNoLimit
+		}))
+	return err
 }
 
 func liveMemory() int64 { return readRuntimeMetric("/gc/heap/live:bytes") }
@@ -62,7 +54,7 @@ func liveMemory() int64 { return readRuntimeMetric("/gc/heap/live:bytes") }
 // memoryBudget returns the lower of the memory limit and the Go runtime's limit, or 0 if there is neither.
 func memoryBudget() int64 {
 	budget := readRuntimeMetric("/gc/gomemlimit:bytes")
-	if limit := memoryLimit(os.ReadFile); limit > 0 && limit < float64(budget) {
+	if limit := memoryLimit(); limit > 0 && limit < uint64(budget) {
 		return int64(limit)
 	}
 	if budget == math.MaxInt64 {
@@ -79,44 +71,29 @@ func isMemoryFull() bool {
 
 // memoryLimit returns the memory available to this process in bytes, or 0 if unknown. The result is the machine's total
 // memory or the lowest cgroup limit, whichever is smaller. The limits of parent cgroups count too.
-func memoryLimit(read func(string) ([]byte, error)) float64 {
-	limit := math.Inf(1)
-	if text, err := read("/proc/meminfo"); err == nil {
-		if fields := strings.Fields(string(text)); len(fields) > 1 && fields[0] == "MemTotal:" {
-			if kib, err := strconv.ParseFloat(fields[1], 64); err == nil {
-				limit = kib * 1024
-			}
-		}
-	}
-	groups, _ := read("/proc/self/cgroup")
-	root, group, file := findMemoryCgroup(string(groups))
-	for ; ; group = path.Dir(group) {
-		text, err := read(path.Join(root, group, file))
-		// Without a limit, the file contains "max" in v2, and a number close to the largest int64 in v1.
-		if groupLimit, parseErr := strconv.ParseFloat(strings.TrimSpace(string(text)), 64); err == nil && parseErr == nil {
-			limit = min(limit, groupLimit)
-		}
-		if group == "/" {
-			break
-		}
-	}
-	if limit > math.MaxInt64/2 {
-		return 0
-	}
-	return limit
+func memoryLimit() uint64 {
+	hard, _ := memlimit.FromCgroup() // 0 without a limit
+	return lowestLimit(os.DirFS("/"), hard)
 }
 
-// findMemoryCgroup reads the contents of /proc/self/cgroup. On a machine with both versions, v1 wins if it has the memory controller.
-func findMemoryCgroup(groups string) (root, group, limitFile string) {
-	group = "/"
-	for line := range strings.Lines(groups) {
-		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
-		case len(fields) < 3:
-		case slices.Contains(strings.Split(fields[1], ","), "memory"):
-			return "/sys/fs/cgroup/memory", path.Join("/", fields[2]), "memory.limit_in_bytes"
-		case fields[0] == "0":
-			group = path.Join("/", fields[2])
-		}
+// lowestLimit lowers a limit to those that memlimit does not read. One is memory.high, above which cgroup v2 throttles a process.
+// The other is /proc/meminfo, where LXC shows a limit that the container's cgroups hide.
+func lowestLimit(root fs.FS, hard uint64) uint64 {
+	read := func(name, format string) (n uint64) {
+		text, _ := fs.ReadFile(root, name)
+		_, _ = fmt.Sscanf(string(text), format, &n) // 0 if the file is missing or says "max"
+		return n
 	}
-	return "/sys/fs/cgroup", group, "memory.max"
+	limits := []uint64{hard, read("proc/meminfo", "MemTotal: %d") << 10}
+	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
+	_, own, _ := strings.Cut(string(groups), "0::/") // the last line
+	dir := "sys/fs/cgroup"
+	for name := range strings.SplitSeq("/"+strings.TrimSpace(own), "/") {
+		dir = path.Join(dir, name)
+		limits = append(limits, read(dir+"/memory.high", "%d"))
+	}
+	if limits = slices.DeleteFunc(limits, func(n uint64) bool { return n == 0 }); len(limits) == 0 {
+		return 0
+	}
+	return slices.Min(limits)
 }

@@ -1,29 +1,37 @@
 package node
 
 import (
-	"io/fs"
 	"runtime"
 	"runtime/debug"
 	"testing"
+	"testing/fstest"
 
 	"domicile/cmd/domicile/node/config"
 )
 
-func TestMemoryLimit_findsCgroupV1(t *testing.T) {
-	const root, unlimited = "/sys/fs/cgroup/memory", "9223372036854771712\n"
-	for dir, want := range map[string]float64{"/a/b": 2048, "/a": 2048, "": 2048, "/other": 0} {
-		files := map[string]string{
-			"/proc/self/cgroup": "5:cpu,cpuacct:/other\n4:memory:/a/b\n0::/\n", root + "/memory.limit_in_bytes": unlimited,
+func TestMemoryLimit_isTheLowestOfAll(t *testing.T) {
+	const slice, service = "sys/fs/cgroup/system.slice/memory.high", "sys/fs/cgroup/system.slice/domicile.service/memory.high"
+	for name, c := range map[string]struct {
+		files      map[string]string
+		hard, want uint64
+	}{
+		"the machine":           {map[string]string{service: "8192\n"}, 8192, 4096},
+		"memory.max":            {map[string]string{service: "2048\n"}, 1024, 1024},
+		"memory.high":           {map[string]string{service: "1024\n"}, 2048, 1024},
+		"a parent":              {map[string]string{slice: "1024\n", service: "max\n"}, 0, 1024},
+		"a container":           {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.high": "1024\n"}, 0, 1024},
+		"not another service's": {map[string]string{"sys/fs/cgroup/system.slice/other.service/memory.high": "1024\n"}, 0, 4096},
+		"none":                  {map[string]string{"proc/meminfo": ""}, 0, 0},
+	} {
+		root := fstest.MapFS{
+			"proc/meminfo":     {Data: []byte("MemTotal:       4 kB\nMemFree: 1 kB\n")},
+			"proc/self/cgroup": {Data: []byte("1:name=systemd:/\n0::/system.slice/domicile.service\n")},
 		}
-		files[root+dir+"/memory.limit_in_bytes"] = "2048\n"
-		got := memoryLimit(func(name string) ([]byte, error) {
-			if text, ok := files[name]; ok {
-				return []byte(text), nil
-			}
-			return nil, fs.ErrNotExist
-		})
-		if got != want {
-			t.Errorf("with a limit on %q: %v bytes, want %v", dir, got, want)
+		for name, text := range c.files {
+			root[name] = &fstest.MapFile{Data: []byte(text)}
+		}
+		if got := lowestLimit(root, c.hard); got != c.want {
+			t.Errorf("%s: %d bytes, want %d", name, got, c.want)
 		}
 	}
 }
@@ -33,7 +41,9 @@ func TestMemoryLimit_reachesRuntimeUnlessOperatorHasSetOne(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(operators))
 	for _, variable := range []string{"1073741825", ""} {
 		t.Setenv("GOMEMLIMIT", variable)
-		followMemoryLimit(t.Context())
+		if err := FollowMemoryLimit(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 		if limit := debug.SetMemoryLimit(-1); (limit == operators) != (variable != "") {
 			t.Errorf("with GOMEMLIMIT=%s, the runtime's limit is %d", variable, limit)
 		}

@@ -119,7 +119,9 @@ func Serve(ctx context.Context, file string) (err error) {
 	}
 	reloadCtx, stop := context.WithCancel(ctx)
 	defer stop()
-	followMemoryLimit(reloadCtx)
+	if err := FollowMemoryLimit(reloadCtx); err != nil {
+		return err
+	}
 	if err := n.open(ctx); err != nil {
 		return err
 	}

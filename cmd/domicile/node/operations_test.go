@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -67,30 +66,5 @@ func TestDocs_explainHowToCreateFirstOrganization(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 	if !strings.Contains(section, "domicile org create ") || !strings.Contains(section, "domicile console") {
 		t.Error("install-manually.md does not explain how to create the first organization")
-	}
-}
-
-func TestMemoryLimit(t *testing.T) {
-	files := map[string]string{
-		"/proc/meminfo": "MemTotal:  4 kB\nMemFree: 1 kB\n", "/proc/self/cgroup": "0::/system.slice/domicile.service\n",
-		"/sys/fs/cgroup/system.slice/domicile.service/memory.max": "max\n", "/sys/fs/cgroup/system.slice/memory.max": "2048\n",
-	}
-	limit := func() float64 {
-		return memoryLimit(func(name string) ([]byte, error) {
-			if text, ok := files[name]; ok {
-				return []byte(text), nil
-			}
-			return nil, errors.New("file not found")
-		})
-	}
-	for _, want := range []float64{2048, 4096, 0} {
-		if got := limit(); got != want {
-			t.Errorf("%v bytes, want %v", got, want)
-		}
-		if want == 2048 {
-			delete(files, "/sys/fs/cgroup/system.slice/memory.max")
-		} else {
-			clear(files)
-		}
 	}
 }

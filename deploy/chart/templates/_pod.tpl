@@ -84,15 +84,6 @@ initContainers: {{ toJson . }}
 
 {{/* The environment variables that follow NODE. */}}
 {{- define "domicile.nodeEnv" -}}
-{{- $own := false }}
-{{- range .Values.extraEnv }}{{ $own = or $own (eq .name "GOMEMLIMIT") }}{{ end }}
-{{- if and (not $own) (get (get (.Values.resources | default dict) "limits" | default dict) "memory") }}
-# A million bytes for each MiB is 95 % of the limit. The rest is for memory that Go does not count.
-- name: MEMORY_LIMIT_MIB
-  valueFrom:
-    resourceFieldRef: {resource: limits.memory, divisor: 1Mi}
-- {name: GOMEMLIMIT, value: "$(MEMORY_LIMIT_MIB)000000"}
-{{- end }}
 {{- range .Values.extraEnv }}
 - {{ toJson . }}
 {{- end }}
