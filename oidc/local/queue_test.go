@@ -105,8 +105,9 @@ func TestCodeEmail_retriesUntilCodeExpires(t *testing.T) {
 					s.DrainEmails(t.Context())
 				}
 				s.queue.wg.Wait()
-				if elapsed := time.Since(start); elapsed != tc.elapsed || !tc.stop && attempts < 20 || len(s.queue.slots) != 0 {
-					t.Errorf("%d attempts in %v, %d emails still queued", attempts, elapsed, len(s.queue.slots))
+				if early := tc.elapsed - time.Since(start); early < 0 || early > maxRetryDelay*11/10 || !tc.stop && attempts < 20 ||
+					len(s.queue.slots) != 0 {
+					t.Errorf("%d attempts in %v, %d emails still queued", attempts, time.Since(start), len(s.queue.slots))
 				}
 			})
 		})

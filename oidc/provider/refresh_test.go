@@ -267,8 +267,8 @@ func TestRun_limitsCacheByNumberOfConnections(t *testing.T) {
 		}
 		f.leader.Provider(fleetIssuer(0))
 		time.Sleep(touchInterval + time.Second)
-		for i, want := range []bool{true, false, true} {
-			if kept := f.leader.Provider(fleetIssuer(i)) == providers[i]; kept != want {
+		for _, i := range []int{0, 2, 1} { // Asking for the evicted issuer evicts another.
+			if kept := f.leader.Provider(fleetIssuer(i)) == providers[i]; kept != (i != 1) {
 				t.Errorf("issuer %d is kept: %t", i, kept)
 			}
 		}

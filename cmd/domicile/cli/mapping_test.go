@@ -72,7 +72,7 @@ func TestMapping_decodesAndValidatesFiles(t *testing.T) {
 		"[]":                                  "must contain a JSON object",
 		"null":                                "must contain a JSON object",
 		good + good:                           "expected the end of the input after the top-level value",
-		strings.Replace(good, "ü", "\xfc", 1): "that cannot be read as text; save the file as UTF-8\n",
+		strings.Replace(good, "ü", "\xfc", 1): "that cannot be read as text; save the file as UTF-8",
 		`{"mode":"a"}`:                        "mode must be one of auto, manual",
 		strings.Replace(good, "küche", "Küchen",
 			1): `group "Küchen & \"Bar\"" not found`,
