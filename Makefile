@@ -131,10 +131,10 @@ race: SKIP += TestImportArchive_reproducesOrganization TestPrepare_mappingChange
 race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*(Is|Was|Were|Not)Evicted.* TestRecover_withoutCopyKeepsMoreLeavers.*
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: SKIP += TestFullLogs_.* TestRetention_.* TestLog_behavesLikePlainList TestRegionSessionEvents_stayWithinLimit TestRefresh_.*24000.*
-race: SKIP += TestRefresh_rarelyWritesToFullLedgerBelowLevel17 TestPutProvider_alwaysHasRoomForIssuersInUse
+race: SKIP += TestPutProvider_alwaysHasRoomForIssuersInUse
 race: ## test the concurrent packages with the race detector
 	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./events/... ./admin ./admin/connection ./admin/move ./admin/recovery ./cmd/domicile/node/jobs ./httpapi/limit ./test/fakeclock
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./console ./test/product/...
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./service/apischema ./console ./test/product/...
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module

@@ -32,6 +32,13 @@ const module = "domicile"
 // in the go command, "scim/..." does not match scim itself.
 const everything = "..."
 
+// layers lists the top-level folders from the bottom up. A package may import only from its own folder and from earlier ones, whatever
+// importTable says. Tests and test packages are exempt.
+var layers = []string{
+	"internal", "fsm", "text", "mail", "authserver", "service", "cluster", "oidc", "scim", "events", "admin", "console", "httpapi", "cmd",
+	"deploy",
+}
+
 // serviceImports lists what every service may import besides its own subpackages: domain types, commands, views and
 // shared utilities. Services import each other only where importTable says so, and never cluster or the root package of fsm.
 var serviceImports = []string{
@@ -95,7 +102,7 @@ var importTable = map[string][]string{
 	"admin/importer/importfile": {"fsm/directory", "internal/...", "text"}, // also used by the CLI
 
 	"console": {
-		"admin", "admin/...", "events", "httpapi/openapi", "oidc", "oidc/match", "service/...", "fsm/directory", "internal/...", "text",
+		"admin", "admin/...", "events", "oidc", "oidc/match", "service/...", "fsm/directory", "internal/...", "text",
 	},
 	"httpapi": {
 		"httpapi/...", "console", "scim/...", "oidc/...", "admin/...", "scim", "oidc", "admin", "fsm/directory",
@@ -229,7 +236,7 @@ func TestArchitecture(t *testing.T) {
 	c.parse()
 	for name, rule := range map[string]func(codebase){
 		"tables": codebase.checkListedPackagesExist, "imports": codebase.checkImports,
-		"libraries":   codebase.checkLibraryImports,
+		"layers": codebase.checkLayers, "libraries": codebase.checkLibraryImports,
 		"determinism": codebase.checkDeterminism, "map order": codebase.checkMapIteration,
 		"package comments": codebase.checkPackageComments, "sizes": codebase.checkSizeLimits,
 		"fake clock":               codebase.checkFakeClocks,
@@ -336,6 +343,7 @@ func importPath(spec *ast.ImportSpec) string {
 // has no effect.
 func (c codebase) checkListedPackagesExist() {
 	named := append(slices.Collect(maps.Keys(importTable)), slices.Collect(maps.Keys(deterministic))...)
+	named = append(named, layers...)
 	for _, allowed := range importTable {
 		named = append(named, allowed...)
 	}
@@ -373,6 +381,28 @@ func (c codebase) checkImports() {
 			}
 			if !matchesAnyPattern(target, allowed) {
 				c.reportViolation(spec, "%s must not import %s: not in the import table", f.pkg, target)
+			}
+		}
+	}
+}
+
+// checkLayers checks that no import between top-level folders runs upward.
+func (c codebase) checkLayers() {
+	layerOf := func(pkg string) int {
+		folder, _, _ := strings.Cut(pkg, "/")
+		return slices.Index(layers, folder)
+	}
+	for _, f := range c.files {
+		if f.test || isTestPackage(f.pkg) || f.pkg == "." { // The root package only embeds the manual.
+			continue
+		}
+		if layerOf(f.pkg) < 0 {
+			c.reportViolation(f.tree.Name, "the folder of package %s is not in the list of layers", f.pkg)
+			continue
+		}
+		for _, spec := range f.tree.Imports {
+			if target, ours := strings.CutPrefix(importPath(spec), module+"/"); ours && layerOf(target) > layerOf(f.pkg) {
+				c.reportViolation(spec, "%s must not import %s, which is in a higher layer; move what both need into a lower one", f.pkg, target)
 			}
 		}
 	}

@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/idp"
 	"domicile/internal/ui"
+	"domicile/service/apischema"
 )
 
 // connectPageData is the template data for the page that connects an identity provider. The guided setup shows
@@ -199,7 +199,7 @@ func saveConnectionForm[In any](
 	if values.Get("protocol") == idp.ProtocolSAML {
 		incomplete = applySAMLSource(values)
 	}
-	in, err := openapi.ReadForm[In](values)
+	in, err := apischema.ReadForm[In](values)
 	if err = directory.JoinErrors(incomplete, err); err == nil {
 		return runOp(req, op, in, ids...)
 	}

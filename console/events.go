@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"domicile/events"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // eventsPerPage is the default length of the list of events.
@@ -25,7 +25,7 @@ type eventRow struct {
 }
 
 func showEvents(req *Request) (any, error) {
-	query, err := openapi.ReadForm[events.NewestQuery](req.Query)
+	query, err := apischema.ReadForm[events.NewestQuery](req.Query)
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,10 @@ import (
 	"net/http"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/export"
 	"domicile/internal/printable"
+	"domicile/service/apischema"
 	"domicile/service/ledger"
 )
 
@@ -55,7 +55,11 @@ func (s exportSource) Get(ctx context.Context, o api.Spec, id string, query, out
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(openapi.MarshalResult(result), out)
+	apischema.CompleteResult(result)
+	if encoded, err = json.Marshal(result); err != nil {
+		return err
+	}
+	return json.Unmarshal(encoded, out)
 }
 
 // GetSCIM implements export.Source.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // Group mappings are changed in three steps: edit the form, review the effects, and apply the change. The browser holds
@@ -399,7 +399,7 @@ func readMappingDraft(req *Request) (in mappingDraft, conflict, err error) {
 			return in, nil, directory.Errorf(directory.KindInvalid, "draft", "the group mappings draft is malformed")
 		}
 	case req.Form.Has("mode"):
-		if in.AccessFields, err = openapi.ReadForm[api.AccessFields](withoutRemovedRows(req.Form)); err != nil {
+		if in.AccessFields, err = apischema.ReadForm[api.AccessFields](withoutRemovedRows(req.Form)); err != nil {
 			return in, nil, err
 		}
 		in.Version, in.KeepTeams = current.Version, req.Form.Get("keep_teams") == "true"

@@ -12,10 +12,10 @@ import (
 	"domicile/admin"
 	"domicile/admin/connection"
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/ui"
+	"domicile/service/apischema"
 )
 
 // Page is one page of the console.
@@ -184,7 +184,7 @@ func runOpWithForm[In, Out any](req *Request, o api.Operation[In, Out], values u
 	if isPatch && reflect.ValueOf(values).Pointer() == reflect.ValueOf(req.Form).Pointer() {
 		values = req.filterEditedFields(values)
 	}
-	in, err := openapi.ReadForm[In](values)
+	in, err := apischema.ReadForm[In](values)
 	if err != nil {
 		return out, err
 	}

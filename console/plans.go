@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 var planPages = []Page{
@@ -85,7 +85,7 @@ func loadFormPlan(req *Request) (*api.Settings, int, error) {
 // createPlan adds a plan. The first plan becomes the default, because an organization without any plan would lose all
 // features.
 func createPlan(req *Request) (Result, error) {
-	plan, err := openapi.ReadForm[api.Plan](req.Form)
+	plan, err := apischema.ReadForm[api.Plan](req.Form)
 	if err != nil {
 		return Result{}, err
 	}
@@ -105,7 +105,7 @@ func createPlan(req *Request) (Result, error) {
 }
 
 func savePlan(req *Request) (Result, error) {
-	plan, err := openapi.ReadForm[api.Plan](req.Form)
+	plan, err := apischema.ReadForm[api.Plan](req.Form)
 	if err != nil {
 		return Result{}, err
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 var recoveryPages = []Page{
@@ -69,7 +69,7 @@ func readRecoveryForm(req *Request) (api.Recovery, error) {
 	if !req.Form.Has("parts") { // the API would treat an empty list as all parts
 		return api.Recovery{}, directory.Errorf(directory.KindInvalid, "parts", "select what to restore")
 	}
-	return openapi.ReadForm[api.Recovery](req.Form)
+	return apischema.ReadForm[api.Recovery](req.Form)
 }
 
 func loadRecovery(req *Request, options api.Recovery, offeredParts []string) (recoveryData, error) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/apischema"
 )
 
 const searchPath = "/search"
@@ -60,7 +60,7 @@ type searchResult struct{ Name, Detail, URL string }
 
 // showSearch finds results only through operations that the caller may run. Without a search text, it lists the pages.
 func showSearch(req *Request, all, organizationPages []Page) (any, error) {
-	in, err := openapi.ReadForm[searchQuery](req.Query)
+	in, err := apischema.ReadForm[searchQuery](req.Query)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"domicile/admin/phone"
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
+	"domicile/service/apischema"
 	"domicile/text/texttest"
 )
 
@@ -16,12 +16,12 @@ import (
 type stringInput struct {
 	operation string
 	path      []string // names of the enclosing objects and arrays, followed by the field's name
-	schema    *openapi.Schema
+	schema    *apischema.Schema
 	inArray   bool // whether the field is an array of strings
 }
 
 // findStringInputs returns the string fields in a schema, including nested ones.
-func findStringInputs(operation string, s *openapi.Schema, path []string) (all []stringInput) {
+func findStringInputs(operation string, s *apischema.Schema, path []string) (all []stringInput) {
 	if s.Open { // objects that allow unknown fields are checked elsewhere
 		return nil
 	}
@@ -55,7 +55,7 @@ func allStringInputs(t *testing.T) []stringInput {
 			all = append(all, findStringInputs(r.doc.ID, r.doc.Request, nil)...)
 		}
 		for _, p := range r.doc.Query {
-			query := &openapi.Schema{Properties: map[string]*openapi.Schema{p.Name: p.Schema}}
+			query := &apischema.Schema{Properties: map[string]*apischema.Schema{p.Name: p.Schema}}
 			all = append(all, findStringInputs(r.doc.ID, query, nil)...)
 		}
 	}
@@ -72,16 +72,16 @@ func (s *stringInput) decodeAndNormalize(t *testing.T, input string) string {
 	schema := s.schema
 	var body any = input
 	if s.inArray {
-		schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
+		schema = &apischema.Schema{Type: apischema.Types{"array"}, Items: schema}
 		body = []string{input}
 	}
 	for i := len(s.path) - 1; i >= 0; i-- {
 		if s.path[i] == "[]" {
-			schema = &openapi.Schema{Type: openapi.Types{"array"}, Items: schema}
+			schema = &apischema.Schema{Type: apischema.Types{"array"}, Items: schema}
 			body = []any{body}
 			continue
 		}
-		schema = &openapi.Schema{Type: openapi.Types{"object"}, Properties: map[string]*openapi.Schema{s.path[i]: schema}}
+		schema = &apischema.Schema{Type: apischema.Types{"object"}, Properties: map[string]*apischema.Schema{s.path[i]: schema}}
 		body = map[string]any{s.path[i]: body}
 	}
 	raw, err := json.Marshal(body)

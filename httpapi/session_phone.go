@@ -11,11 +11,12 @@ import (
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
 	"domicile/oidc"
+	"domicile/service/apischema"
 )
 
 const phoneCookie = "domicile_phone" // holds the challenge for a code that was sent to a phone
 
-var bodyPhoneChoice, bodyPhoneConfirmation = openapi.RequestSchema[api.PhoneChoice](), openapi.RequestSchema[api.PhoneConfirmation]()
+var bodyPhoneChoice, bodyPhoneConfirmation = apischema.RequestSchema[api.PhoneChoice](), apischema.RequestSchema[api.PhoneConfirmation]()
 
 // phoneRoutes returns the routes for managing the signed-in user's phone number.
 func (srv *server) phoneRoutes() []route {

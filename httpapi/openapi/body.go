@@ -11,13 +11,14 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // ReadBody validates the JSON request body against s and decodes it into v. Its errors map to these status codes:
 //   - 415 if the content type is not JSON
 //   - 413 if the body exceeds the route's limit
 //   - 400 if the body is invalid; the error names the field
-func ReadBody(c *gin.Context, s *Schema, v any) error {
+func ReadBody(c *gin.Context, s *apischema.Schema, v any) error {
 	mediaType, _, err := mime.ParseMediaType(c.Request.Header.Get("Content-Type"))
 	if err != nil || mediaType != "application/json" {
 		return &StatusError{
@@ -39,7 +40,7 @@ func ReadBody(c *gin.Context, s *Schema, v any) error {
 
 // schemaEmptyObject matches the empty JSON object. Operations that take no body still accept {}, because some clients
 // send it with every POST.
-var schemaEmptyObject = &Schema{Type: Types{"object"}}
+var schemaEmptyObject = &apischema.Schema{Type: apischema.Types{"object"}}
 
 // RequireEmptyBody wraps a handler that reads no request body. It rejects any body other than {}, because the client's input
 // would otherwise be silently ignored.

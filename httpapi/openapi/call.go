@@ -2,11 +2,8 @@ package openapi
 
 import (
 	"context"
-	"encoding/json"
-	"maps"
 	"net/url"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -14,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
+	"domicile/service/apischema"
 	"domicile/text"
 )
 
@@ -42,7 +40,7 @@ func (r *Route) DecodeInput(c *gin.Context, in any) error {
 	case r.Request != nil:
 		return ReadBody(c, r.Request, in)
 	case r.input != nil:
-		return r.input.readQuery(c, in)
+		return r.input.DecodeQuery(c.Request.URL.Query(), in)
 	}
 	return nil
 }
@@ -52,10 +50,9 @@ func (r *Route) WriteResult(c *gin.Context, out any) error {
 	if r.Response == nil {
 		return RespondNoContent(c)
 	}
-	result := reflect.ValueOf(out).Elem()
-	fillNilSlices(result)
+	apischema.CompleteResult(out)
 	if r.Creates {
-		return RespondCreated(c, c.Request.URL.Path+"/"+resourceID(result), out)
+		return RespondCreated(c, c.Request.URL.Path+"/"+resourceID(reflect.ValueOf(out).Elem()), out)
 	}
 	if put, ok := out.(interface{ IsNew() bool }); ok && put.IsNew() {
 		return RespondCreated(c, (&url.URL{Path: c.Request.URL.Path}).EscapedPath(), out)
@@ -66,12 +63,6 @@ func (r *Route) WriteResult(c *gin.Context, out any) error {
 	return Respond(c, r.Status, out)
 }
 
-// MarshalResult returns the body that WriteResult would send. The result must be passed as a pointer.
-func MarshalResult(out any) []byte {
-	fillNilSlices(reflect.ValueOf(out).Elem())
-	return mustMarshal(out)
-}
-
 // resourceID returns the path segment that identifies a resource: its ID, or its name if it has no ID field.
 func resourceID(resource reflect.Value) string {
 	id := resource.FieldByName("ID")
@@ -79,56 +70,6 @@ func resourceID(resource reflect.Value) string {
 		id = resource.FieldByName("Name")
 	}
 	return url.PathEscape(id.String())
-}
-
-// queryParameters returns the query parameters for the fields of the struct type t, in field order.
-func queryParameters(t reflect.Type) []Parameter {
-	var all []Parameter
-	for _, field := range api.FieldsOf(t, nil) {
-		s := deriveFieldSchema(&field, false)
-		p := Parameter{Name: field.Path, Description: s.Description, Schema: s}
-		s.Description = ""
-		if s.Type[0] == "boolean" {
-			p.Schema = schemaQueryBool
-		}
-		all = append(all, p)
-	}
-	return all
-}
-
-// readQuery validates the query parameters against the schema and decodes them. The destination must be a pointer.
-func (s *Schema) readQuery(c *gin.Context, in any) error {
-	values, errs := s.parseQueryValues(c)
-	text, err := json.Marshal(values)
-	if err != nil {
-		return err
-	}
-	return directory.JoinErrors(append(errs, s.Decode(text, in))...)
-}
-
-// parseQueryValues returns the JSON values of the query parameters that the schema defines. It returns an error for each
-// parameter that cannot be converted.
-func (s *Schema) parseQueryValues(c *gin.Context) (given map[string]any, errs []error) {
-	given = make(map[string]any)
-	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
-		property := s.Properties[name]
-		text, ok := c.GetQuery(name)
-		switch {
-		case !ok, text == "" && !property.nullable:
-			continue
-		case property.Type[0] == "string":
-			given[name] = text
-		case property.Type[0] == "boolean" && !slices.Contains(schemaQueryBool.Enum, text):
-			errs = append(errs,
-				directory.Errorf(directory.KindInvalid, name, "%s must be one of %s", name,
-					strings.Join(schemaQueryBool.Enum, ", ")))
-		case !json.Valid([]byte(text)):
-			errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s must be an %s", name, property.Type[0]))
-		default:
-			given[name] = json.RawMessage(text)
-		}
-	}
-	return given, errs
 }
 
 // ParseCall returns the caller and the validated path parameters of a request.
@@ -160,33 +101,4 @@ func ParseCall(c *gin.Context) (api.Call, error) {
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(call.Organization)
 	}
 	return call, nil
-}
-
-// fillNilSlices recursively replaces the nil slices in v with empty ones, so that they are encoded as [] instead of
-// null.
-func fillNilSlices(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Struct:
-		if v.Type() == timeType {
-			return
-		}
-		for i := range v.NumField() {
-			if field := v.Field(i); field.CanSet() {
-				fillNilSlices(field)
-			}
-		}
-	case reflect.Pointer:
-		if !v.IsNil() {
-			fillNilSlices(v.Elem())
-		}
-	case reflect.Slice:
-		if v.IsNil() {
-			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
-		}
-		if kind := v.Type().Elem().Kind(); kind == reflect.Struct || kind == reflect.Pointer {
-			for i := range v.Len() {
-				fillNilSlices(v.Index(i))
-			}
-		}
-	}
 }

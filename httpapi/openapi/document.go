@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // object is a JSON object in the document. encoding/json sorts map keys, so the output is deterministic.
@@ -22,8 +23,8 @@ type object map[string]any
 func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) {
 	paths := make(map[string]map[string]any)
 	tags := make(map[string]bool)
-	components := make(map[string]*Schema)
-	schemaProblem.collectComponents(components)
+	components := make(map[string]*apischema.Schema)
+	schemaProblem.CollectComponents(components)
 	webhooks := buildWebhooks(components)
 	tags[webhookTag] = true
 	examples, err := examplesByOperation()
@@ -41,12 +42,12 @@ func GenerateDocument(routes []*Route, region directory.Region) ([]byte, error) 
 			paths[path] = make(map[string]any)
 		}
 		paths[path][strings.ToLower(r.Method)] = r.buildOperationObject(parameters, examples[r.ID])
-		r.Request.collectComponents(components)
-		r.Response.collectComponents(components)
+		r.Request.CollectComponents(components)
+		r.Response.CollectComponents(components)
 	}
 	definitions := make(object, len(components))
 	for name, s := range components {
-		definition := plainSchema(*s)
+		definition := apischema.Inline(*s)
 		definition.Description = DescribeSchema(name)
 		definitions[name] = definition
 	}
@@ -100,7 +101,7 @@ func toOpenAPIPath(path string) (string, []object) {
 		}
 		parts[i] = "{" + name + "}"
 		parameters = append(parameters, object{
-			"name": name, "in": "path", "required": true, "schema": &Schema{Type: Types{"string"}, MaxLength: MaxPathID},
+			"name": name, "in": "path", "required": true, "schema": &apischema.Schema{Type: apischema.Types{"string"}, MaxLength: MaxPathID},
 			"description": pathParameters[parts[i-1]+"/"+part],
 		})
 	}
@@ -136,7 +137,7 @@ func (r *Route) buildOperationObject(parameters []object, example Example) objec
 }
 
 // buildContent describes a request or response body. The example may be nil.
-func buildContent(mediaType string, s *Schema, example json.RawMessage) object {
+func buildContent(mediaType string, s *apischema.Schema, example json.RawMessage) object {
 	content := object{"schema": s}
 	if example != nil {
 		content["example"] = example
@@ -164,13 +165,13 @@ func (r *Route) buildResponseObjects(hasParameters bool, example json.RawMessage
 	}
 	if r.Creates {
 		success["headers"] = object{"Location": object{
-			"description": "The path of the created resource.", "schema": &Schema{Type: Types{"string"}},
+			"description": "The path of the created resource.", "schema": &apischema.Schema{Type: apischema.Types{"string"}},
 		}}
 	}
 	all := object{strconv.Itoa(r.Status): success}
 	if r.HasETag {
 		success["headers"] = object{"ETag": object{
-			"description": "Identifies this version of the response. Send this value in If-None-Match to get a 304 response if nothing has changed.", "schema": &Schema{Type: Types{"string"}},
+			"description": "Identifies this version of the response. Send this value in If-None-Match to get a 304 response if nothing has changed.", "schema": &apischema.Schema{Type: apischema.Types{"string"}},
 		}}
 		all[strconv.Itoa(http.StatusNotModified)] = object{"description": http.StatusText(http.StatusNotModified)}
 	}

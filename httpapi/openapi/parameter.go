@@ -9,6 +9,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"domicile/fsm/directory"
+	"domicile/service/apischema"
 )
 
 // MaxPathID is the maximum length of an ID in a path, in bytes.
@@ -56,7 +57,7 @@ var pathParameters = map[string]string{
 func ParsePathID(c *gin.Context, name string) (string, error) {
 	id := c.Param(name)
 	if !isPathID(id) {
-		return "", directory.Errorf(directory.KindNotFound, "", "resource %q not found", truncateInput(id))
+		return "", directory.Errorf(directory.KindNotFound, "", "resource %q not found", apischema.TruncateInput(id))
 	}
 	return id, nil
 }
@@ -83,9 +84,6 @@ func isInvalidIDRune(r rune) bool {
 	return r != '-' && r != '_' && r != '.' && r != '~'
 }
 
-// schemaQueryBool is the schema of a boolean query parameter.
-var schemaQueryBool = &Schema{Type: Types{"string"}, Enum: []string{"true", "false"}}
-
 // RejectUnknownParameters wraps a handler so that unknown query parameters are rejected. Ignoring them would be
 // dangerous. For example, a request to end one user's sessions would end every user's sessions if its filter were
 // ignored.
@@ -110,11 +108,11 @@ func RejectUnknownParameters(r *Route, all []*Route, run Handler) Handler {
 		var errs []error
 		for _, name := range slices.Sorted(maps.Keys(query)) {
 			switch {
-			case strings.HasPrefix(name, "_") || len(errs) == maxErrors:
+			case strings.HasPrefix(name, "_") || len(errs) == apischema.MaxErrors:
 			case !known[name]:
 				errs = append(errs,
-					directory.Errorf(directory.KindInvalid, truncateInput(name), "unknown query parameter %q%s",
-						truncateInput(name), r.buildRouteHint(all, name)))
+					directory.Errorf(directory.KindInvalid, apischema.TruncateInput(name), "unknown query parameter %q%s",
+						apischema.TruncateInput(name), r.buildRouteHint(all, name)))
 			case len(slices.Compact(query[name])) > 1:
 				errs = append(errs, directory.Errorf(directory.KindInvalid, name, "%s is specified more than once", name))
 			}

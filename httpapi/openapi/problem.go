@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // StatusError is an error that the HTTP layer detects before it calls a service, such as an unsupported media type or
@@ -16,4 +17,4 @@ type StatusError struct {
 // Error implements error.
 func (e *StatusError) Error() string { return http.StatusText(e.Status) + ": " + e.Detail }
 
-var schemaProblem = ResponseSchema[api.Problem]()
+var schemaProblem = apischema.ResponseSchema[api.Problem]()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/internal/api"
+	"domicile/service/apischema"
 
 	"github.com/gin-gonic/gin"
 )
@@ -15,23 +16,16 @@ import (
 // validation, so the two cannot disagree.
 type Route struct {
 	api.Spec
-	Query    []Parameter
-	Request  *Schema // nil if the request has no body
-	Response *Schema // nil if the response has no body
-	HasETag  bool    // whether the route supports ETag and If-None-Match
-	input    *Schema // schema of the query or the body; nil if the operation has no input
+	Query    []apischema.Parameter
+	Request  *apischema.Schema // nil if the request has no body
+	Response *apischema.Schema // nil if the response has no body
+	HasETag  bool              // whether the route supports ETag and If-None-Match
+	input    *apischema.Schema // schema of the query or the body; nil if the operation has no input
 }
 
 // Handler serves a request. On failure, it returns a *StatusError or a *directory.Error. Any other error is treated as
 // an internal error.
 type Handler func(c *gin.Context) error
-
-// Parameter describes a query parameter.
-type Parameter struct {
-	Name        string
-	Description string
-	Schema      *Schema
-}
 
 // IsPublic reports whether the route can be called without an operator token or API key.
 func (r *Route) IsPublic() bool { return r.Scope == "" }
@@ -40,11 +34,11 @@ func (r *Route) IsPublic() bool { return r.Scope == "" }
 func (r *Route) IsWriteWithoutBody() bool { return r.Request == nil && r.Method != http.MethodGet }
 
 // downloadSchemas maps the media types of streamed responses to their schemas.
-var downloadSchemas = map[string]*Schema{
-	"application/octet-stream": {Type: Types{"string"}, Format: "binary"}, "text/csv": {Type: Types{"string"}},
-	"application/zip":      {Type: Types{"string"}, Format: "binary"},
-	"application/x-ndjson": ResponseSchema[api.Event](),
-	"application/jsonl":    ResponseSchema[api.Envelope](), "text/plain": {Type: Types{"string"}},
+var downloadSchemas = map[string]*apischema.Schema{
+	"application/octet-stream": {Type: apischema.Types{"string"}, Format: "binary"}, "text/csv": {Type: apischema.Types{"string"}},
+	"application/zip":      {Type: apischema.Types{"string"}, Format: "binary"},
+	"application/x-ndjson": apischema.ResponseSchema[api.Event](),
+	"application/jsonl":    apischema.ResponseSchema[api.Envelope](), "text/plain": {Type: apischema.Types{"string"}},
 }
 
 // csvDescription is the OpenAPI description of every CSV export.
@@ -59,9 +53,9 @@ func NewRoute(operation api.Spec) *Route {
 	switch {
 	case r.In == none:
 	case r.FromQuery || r.Method == http.MethodGet || r.Method == http.MethodDelete:
-		r.input, r.Query = deriveObjectSchema(r.In, false), queryParameters(r.In)
+		r.input, r.Query = apischema.Derive(r.In, false), apischema.QueryParameters(r.In)
 	default:
-		r.Request = deriveSchema(r.In, false)
+		r.Request = apischema.Derive(r.In, false)
 		r.input = r.Request
 	}
 	success := http.StatusOK
@@ -69,11 +63,11 @@ func NewRoute(operation api.Spec) *Route {
 	case r.Out == none:
 		success = http.StatusNoContent
 	case r.ID == api.Do.CreateBackup.ID:
-		r.Response = ResponseSchema[api.BackupProgress]()
+		r.Response = apischema.ResponseSchema[api.BackupProgress]()
 	case r.Out == download:
 		r.Response = downloadSchemas[r.MediaType]
 	default:
-		r.Response, r.HasETag = deriveSchema(r.Out, true), r.Method == http.MethodGet && !r.IsPublic()
+		r.Response, r.HasETag = apischema.Derive(r.Out, true), r.Method == http.MethodGet && !r.IsPublic()
 	}
 	if r.Creates {
 		success = http.StatusCreated

@@ -4,9 +4,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 const webhookTag = "Event types"
@@ -26,11 +26,11 @@ var signatureHeaders = []struct{ name, description string }{
 }
 
 // buildWebhooks returns the document's webhooks section, and adds the schemas of the events to the components.
-func buildWebhooks(components map[string]*Schema) object {
+func buildWebhooks(components map[string]*apischema.Schema) object {
 	var headers []object
 	for _, h := range signatureHeaders {
 		headers = append(headers, object{
-			"name": h.name, "in": "header", "required": true, "description": h.description, "schema": &Schema{Type: Types{"string"}},
+			"name": h.name, "in": "header", "required": true, "description": h.description, "schema": &apischema.Schema{Type: apischema.Types{"string"}},
 		})
 	}
 	responses := object{
@@ -39,14 +39,14 @@ func buildWebhooks(components map[string]*Schema) object {
 		"default": object{"description": "The delivery is retried for two days, and then skipped. Later events wait, " +
 			"but those that end a user's access are also sent early, with another id."},
 	}
-	webhooks, event := make(object), ResponseSchema[api.Event]()
+	webhooks, event := make(object), apischema.ResponseSchema[api.Event]()
 	for _, section := range EventSections {
 		for _, t := range section.Types {
 			if slices.Contains(undeliveredTypes, t.Name) {
 				continue
 			}
 			s := t.narrow(event)
-			s.collectComponents(components)
+			s.CollectComponents(components)
 			webhooks[strings.TrimSuffix(t.Name, ".…")] = object{"post": object{
 				"operationId": "on" + s.Name, "tags": []string{webhookTag}, "summary": t.Name,
 				"description": withoutLinks(strings.TrimSpace(t.When + " " + section.Note)),
@@ -59,8 +59,8 @@ func buildWebhooks(components map[string]*Schema) object {
 }
 
 // narrow returns the part of api.Event's schema that applies to this type.
-func (t EventType) narrow(event *Schema) *Schema {
-	s := &Schema{Name: t.schemaName(), Type: event.Type, Properties: make(map[string]*Schema)}
+func (t EventType) narrow(event *apischema.Schema) *apischema.Schema {
+	s := &apischema.Schema{Name: t.schemaName(), Type: event.Type, Properties: make(map[string]*apischema.Schema)}
 	for field := range strings.FieldsSeq(sharedEventFields + " " + t.Fields) {
 		path, isOptional := strings.CutSuffix(field, "?")
 		name, _, _ := strings.Cut(path, ".")
@@ -69,27 +69,19 @@ func (t EventType) narrow(event *Schema) *Schema {
 			s.Required = append(s.Required, name)
 		}
 	}
-	kind := &Schema{Type: Types{"string"}, Description: "Says what happened, and which other fields are set."}
+	kind := &apischema.Schema{Type: apischema.Types{"string"}, Description: "Says what happened, and which other fields are set."}
 	if prefix, isPrefix := strings.CutSuffix(t.Name, "…"); isPrefix {
 		kind.Pattern = "^" + regexp.QuoteMeta(prefix)
 	} else {
-		kind.Enum, kind.EnumNames = []string{t.Name}, []string{"EventType" + toPascalCase(t.Name)}
+		kind.Enum, kind.EnumNames = []string{t.Name}, []string{"EventType" + apischema.PascalCase(t.Name)}
 	}
 	s.Properties["type"] = kind
-	s.Properties["id"] = &Schema{Type: Types{"string"}, Description: "The same value as the webhook-id header. Process each ID once."}
+	s.Properties["id"] = &apischema.Schema{Type: apischema.Types{"string"}, Description: "The same value as the webhook-id header. Process each ID once."}
 	return s
 }
 
 // schemaName returns a name such as TeamMemberAddedEvent.
-func (t EventType) schemaName() string { return toPascalCase(t.Name) + "Event" }
-
-func toPascalCase(text string) string {
-	var name strings.Builder
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
-		name.WriteString(strings.ToUpper(word[:1]) + word[1:])
-	}
-	return name.String()
-}
+func (t EventType) schemaName() string { return apischema.PascalCase(t.Name) + "Event" }
 
 var markdownLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
 

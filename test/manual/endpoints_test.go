@@ -12,6 +12,7 @@ import (
 
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 	"domicile/test/manual"
 )
 
@@ -137,11 +138,11 @@ type endpoints struct {
 
 func collectEndpoints(t *testing.T) *endpoints {
 	e := &endpoints{routes: make(map[string][]*openapi.Route), objects: make(objects), pages: make(map[string]string)}
-	add := func(s *openapi.Schema, isRequest bool, page string) {
+	add := func(s *apischema.Schema, isRequest bool, page string) {
 		e.objects.collect(s, isRequest)
 		e.place(s, page)
 	}
-	add(openapi.ResponseSchema[api.Problem](), false, sharedPage)
+	add(apischema.ResponseSchema[api.Problem](), false, sharedPage)
 	summaries := make(map[string]bool)
 	for _, spec := range api.Specs() {
 		if resources[spec.Chapter].title == "" {
@@ -166,7 +167,7 @@ func collectEndpoints(t *testing.T) *endpoints {
 }
 
 // place chooses the pages for the objects of a schema that the given page uses. The schema may be nil.
-func (e *endpoints) place(s *openapi.Schema, page string) {
+func (e *endpoints) place(s *apischema.Schema, page string) {
 	if s == nil {
 		return
 	}
@@ -347,7 +348,7 @@ func parameterRows(r *openapi.Route, link objectLink) (rows [][]string) {
 	for i, p := range r.Query {
 		schema := p.Schema
 		if slices.Equal(schema.Enum, []string{"true", "false"}) {
-			schema = &openapi.Schema{Type: openapi.Types{"boolean"}}
+			schema = &apischema.Schema{Type: apischema.Types{"boolean"}}
 		}
 		isRequired := api.FieldsOf(r.In, nil)[i].HasRule("required")
 		rows = append(rows, []string{manual.Code(p.Name), describeType(schema, link), describeField(schema, p.Description, isRequired)})

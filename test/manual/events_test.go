@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 	"domicile/test/manual"
 )
 
@@ -16,7 +17,7 @@ const eventsIntroduction = "This page lists every event type, when it is sent, a
 	"The tables leave out the fields that all types share: `id`, `type`, `time`, `organization`, `organization_reference_id` and `cause`."
 
 func TestReference_events(t *testing.T) {
-	schema := openapi.ResponseSchema[api.Event]()
+	schema := apischema.ResponseSchema[api.Event]()
 	page := manual.NewPage(t, "Event types", "httpapi/openapi and internal/api")
 	page.Add(eventsIntroduction)
 	var described []string
@@ -53,7 +54,7 @@ func storedEventTypes() (names []string) {
 }
 
 // formatEventFields lists an event's fields, with a link to each object. It fails if the schema lacks one of them.
-func formatEventFields(t *testing.T, schema *openapi.Schema, event openapi.EventType) string {
+func formatEventFields(t *testing.T, schema *apischema.Schema, event openapi.EventType) string {
 	t.Helper()
 	var fields []string
 	for path := range strings.FieldsSeq(strings.ReplaceAll(event.Fields, "?", "")) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"domicile/httpapi/openapi"
+	"domicile/service/apischema"
 	"domicile/test/manual"
 )
 
@@ -15,12 +16,12 @@ import (
 type objects map[string]*object
 
 type object struct {
-	schema   *openapi.Schema
+	schema   *apischema.Schema
 	required []string // the fields that a request must have
 }
 
 // collect adds the objects of a schema, which may be nil.
-func (all objects) collect(s *openapi.Schema, isRequest bool) {
+func (all objects) collect(s *apischema.Schema, isRequest bool) {
 	if s == nil {
 		return
 	}
@@ -58,7 +59,7 @@ func (all objects) addTo(page *manual.Page, link objectLink) {
 func objectHeading(name string) string { return name + " object" }
 
 // fieldRows returns a row for each field of an object, and for the fields of nested objects that have no name.
-func fieldRows(prefix string, s *openapi.Schema, required []string, link objectLink) (rows [][]string) {
+func fieldRows(prefix string, s *apischema.Schema, required []string, link objectLink) (rows [][]string) {
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
 		field := s.Properties[name]
 		rows = append(rows, []string{
@@ -72,7 +73,7 @@ func fieldRows(prefix string, s *openapi.Schema, required []string, link objectL
 	return rows
 }
 
-func describeType(s *openapi.Schema, link objectLink) string {
+func describeType(s *apischema.Schema, link objectLink) string {
 	if len(s.Type) == 0 {
 		return "any"
 	}
@@ -89,7 +90,7 @@ func describeType(s *openapi.Schema, link objectLink) string {
 }
 
 // describeField returns the description of a field or parameter, together with the rules for its value.
-func describeField(s *openapi.Schema, description string, isRequired bool) string {
+func describeField(s *apischema.Schema, description string, isRequired bool) string {
 	item, each := s, ""
 	if s.Items != nil {
 		item, each = s.Items, " each"

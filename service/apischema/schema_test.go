@@ -1,4 +1,4 @@
-package openapi_test
+package apischema_test
 
 import (
 	"errors"
@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/httpapi/openapi"
 	"domicile/internal/api"
+	"domicile/service/apischema"
 )
 
 // The schema must catch invalid values before they are unmarshaled, because unmarshaling errors do not name the field.
 func TestDecode_reportsNameOfInvalidField(t *testing.T) {
-	schema := openapi.RequestSchema[api.NewConnection]()
+	schema := apischema.RequestSchema[api.NewConnection]()
 	for text, field := range map[string]string{
 		`{"issuer":"x","client_id":"x","max_age":1.0}`:                  "max_age",
 		`{"issuer":"x","client_id":"x","max_age":1e2}`:                  "max_age",
@@ -30,7 +30,7 @@ func TestDecode_reportsNameOfInvalidField(t *testing.T) {
 		}
 	}
 	long := `{"email":"` + strings.Repeat("é", 128) + `"}` // 128 characters
-	if err := openapi.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil ||
+	if err := apischema.RequestSchema[api.SetupMail]().Decode([]byte(long), new(api.SetupMail)); err == nil ||
 		!strings.Contains(err.Error(), "email must be at most 254 bytes") {
 		t.Errorf("256 bytes: %v", err)
 	}
@@ -43,7 +43,7 @@ func TestDecode_reportsNameOfInvalidField(t *testing.T) {
 
 // All validation errors are reported together, in document order and up to a limit. Each error names its field.
 func TestDecode_reportsAllErrors(t *testing.T) {
-	schema := openapi.RequestSchema[api.NewConnection]()
+	schema := apischema.RequestSchema[api.NewConnection]()
 	for text, fields := range map[string]string{
 		`{"client_id":7,"max_age":-1,"prompt":"now","issuer":{"of":["x",{}]},"domains":[1,"a.example",true]}`: "client_id max_age prompt issuer domains[0] domains[2]",
 		`{"nonsense":[1,{"a":2}],"max_age":-1,"max_age":60}`:                                                  "nonsense max_age max_age",
@@ -82,8 +82,8 @@ func TestExpiry_isRejectedIfNoResponseCouldEncodeIt(t *testing.T) {
 		"9999-12-31T23:59:59Z": true, "9999-12-30": true,
 		"9999-12-31T23:59:59-05:00": false, "9999-12-31": false, "0000-01-01T00:00:00+05:00": false,
 	} {
-		_, tokenErr := openapi.ReadForm[api.NewScimToken](url.Values{"name": {"x"}, "expires_at": {at}})
-		_, secretErr := openapi.ReadForm[api.NewScimSecret](url.Values{"secret_expires_at": {at}})
+		_, tokenErr := apischema.ReadForm[api.NewScimToken](url.Values{"name": {"x"}, "expires_at": {at}})
+		_, secretErr := apischema.ReadForm[api.NewScimSecret](url.Values{"secret_expires_at": {at}})
 		for _, err := range []error{tokenErr, secretErr} {
 			if (err == nil) != isValid || !isValid && directory.KindOf(err) != directory.KindInvalid {
 				t.Errorf("%s: %v", at, err)

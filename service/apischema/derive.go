@@ -1,4 +1,4 @@
-package openapi
+package apischema
 
 import (
 	"cmp"
@@ -8,32 +8,33 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"domicile/internal/api"
 	"domicile/text"
 )
 
 // RequestSchema returns the schema of a request body of type T, derived from its struct tags.
-func RequestSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), false) }
+func RequestSchema[T any]() *Schema { return Derive(reflect.TypeFor[T](), false) }
 
 // ResponseSchema returns the schema of a response body of type T.
-func ResponseSchema[T any]() *Schema { return deriveSchema(reflect.TypeFor[T](), true) }
+func ResponseSchema[T any]() *Schema { return Derive(reflect.TypeFor[T](), true) }
 
 var (
 	timeType = reflect.TypeFor[time.Time]()
 	rawType  = reflect.TypeFor[json.RawMessage]()
 )
 
-// deriveSchema returns the schema of a type. A named struct becomes an OpenAPI component with the same name.
-func deriveSchema(t reflect.Type, isResponse bool) *Schema {
+// Derive returns the schema of a type. A named struct becomes an OpenAPI component with the same name.
+func Derive(t reflect.Type, isResponse bool) *Schema {
 	if patch, ok := reflect.Zero(t).Interface().(interface{ ZeroValue() any }); ok {
-		s := deriveSchema(reflect.TypeOf(patch.ZeroValue()), isResponse)
+		s := Derive(reflect.TypeOf(patch.ZeroValue()), isResponse)
 		s.Required = nil
 		return s
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
-		return deriveSchema(t.Elem(), isResponse)
+		return Derive(t.Elem(), isResponse)
 	case reflect.Map:
 		return &Schema{Type: Types{"object"}, Open: true}
 	case reflect.String:
@@ -46,7 +47,7 @@ func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 		if t == rawType {
 			return &Schema{}
 		}
-		return &Schema{Type: Types{"array"}, Items: deriveSchema(t.Elem(), isResponse)}
+		return &Schema{Type: Types{"array"}, Items: Derive(t.Elem(), isResponse)}
 	case reflect.Interface:
 		return &Schema{}
 	case reflect.Struct:
@@ -55,7 +56,7 @@ func deriveSchema(t reflect.Type, isResponse bool) *Schema {
 		}
 		return deriveObjectSchema(t, isResponse)
 	default:
-		panic(fmt.Sprintf("openapi: cannot derive a schema for type %s", t))
+		panic(fmt.Sprintf("apischema: cannot derive a schema for type %s", t))
 	}
 }
 
@@ -85,7 +86,7 @@ func deriveObjectSchema(t reflect.Type, isResponse bool) *Schema {
 // deriveFieldSchema returns the schema of a struct field. If the field is a slice, constraints such as format and
 // length apply to its items.
 func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
-	s := deriveSchema(field.Type, isResponse)
+	s := Derive(field.Type, isResponse)
 	s.Description = field.Tag.Get("doc")
 	if field.Type.Kind() == reflect.Pointer && len(s.Type) > 0 {
 		s.nullable = s.Type[0] == "string"
@@ -109,7 +110,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 			item.Enum = strings.Split(value, "|")
 			if prefix := field.Tag.Get("constants"); prefix != "" {
 				for _, value := range item.Enum {
-					item.EnumNames = append(item.EnumNames, prefix+toPascalCase(value))
+					item.EnumNames = append(item.EnumNames, prefix+PascalCase(value))
 				}
 			}
 		case "items":
@@ -122,7 +123,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 			item.Maximum = mustAtoi(value)
 		case "text":
 			if _, ok := text.LookupKind(value); !ok {
-				panic("openapi: unknown text kind " + value)
+				panic("apischema: unknown text kind " + value)
 			}
 			item.Text = value
 		case "seconds":
@@ -133,7 +134,7 @@ func deriveFieldSchema(field *api.Field, isResponse bool) *Schema {
 		case "default":
 			s.Default = mustAtoi(value)
 		default:
-			panic("openapi: unknown rule " + rule)
+			panic("apischema: unknown rule " + rule)
 		}
 	}
 	return s
@@ -145,4 +146,13 @@ func mustAtoi(digits string) int {
 		panic(err)
 	}
 	return n
+}
+
+// PascalCase converts an enum value or an event type to a part of an identifier in generated clients.
+func PascalCase(text string) string {
+	var name strings.Builder
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		name.WriteString(strings.ToUpper(word[:1]) + word[1:])
+	}
+	return name.String()
 }

@@ -1,4 +1,4 @@
-package openapi
+package apischema
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ type Schema struct {
 	Name        string             `json:"-"` // component name; empty for an inline schema
 	Open        bool               `json:"-"` // if true, an object accepts unknown fields, which are validated elsewhere
 	Type        Types              `json:"type,omitempty"`
-	Description string             `json:"description,omitempty"` // of the field; see DescribeSchema for a component's
+	Description string             `json:"description,omitempty"` // of the field; see openapi.DescribeSchema for a component's
 	Pattern     string             `json:"pattern,omitempty"`     // only documented, never validated
 	Format      string             `json:"format,omitempty"`
 	Enum        []string           `json:"enum,omitempty"`
@@ -55,8 +55,8 @@ func (t Types) MarshalJSON() ([]byte, error) {
 	return json.Marshal([]string(t))
 }
 
-// plainSchema is a Schema that is always encoded inline, even if it has a name.
-type plainSchema Schema
+// Inline is a Schema that is always encoded inline, even if it has a name.
+type Inline Schema
 
 // MarshalJSON encodes a named schema as a reference to its component, and any other schema inline.
 func (s *Schema) MarshalJSON() ([]byte, error) {
@@ -66,20 +66,20 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 			Description string `json:"description,omitempty"`
 		}{"#/components/schemas/" + s.Name, s.Description})
 	}
-	return json.Marshal((*plainSchema)(s))
+	return json.Marshal((*Inline)(s))
 }
 
-// collectComponents adds all named schemas in s, including s itself, to the components map.
-func (s *Schema) collectComponents(components map[string]*Schema) {
+// CollectComponents adds all named schemas in s, including s itself, to the components map.
+func (s *Schema) CollectComponents(components map[string]*Schema) {
 	if s == nil {
 		return
 	}
 	if s.Name != "" {
 		components[s.Name] = s
 	}
-	s.Items.collectComponents(components)
+	s.Items.CollectComponents(components)
 	for _, property := range s.Properties {
-		property.collectComponents(components)
+		property.CollectComponents(components)
 	}
 }
 
@@ -113,8 +113,8 @@ func (s *Schema) Decode(body []byte, v any) error {
 // schemaAny matches any JSON value.
 var schemaAny = &Schema{}
 
-// maxErrors is the maximum number of validation errors that are reported for one request.
-const maxErrors = 20
+// MaxErrors is the maximum number of validation errors that are reported for one request.
+const MaxErrors = 20
 
 // validator walks a JSON document and collects validation errors. Its methods return an error only if the JSON syntax
 // is invalid, because validation cannot continue in that case.
@@ -129,7 +129,7 @@ type validator struct {
 
 // addError records a validation error for a field.
 func (checker *validator) addError(field, format string, args ...any) {
-	if len(checker.errs) < maxErrors {
+	if len(checker.errs) < MaxErrors {
 		checker.errs = append(checker.errs, directory.Errorf(directory.KindInvalid, field, format, args...))
 	}
 }
@@ -200,7 +200,8 @@ func (checker *validator) validateValue(s *Schema, field string) error {
 // offset, which must lie between the previous token and the value.
 func (checker *validator) replaceValue(after int64, value any) {
 	start := after + int64(bytes.IndexAny(checker.body[after:], `"[`)) // skip white space and the preceding comma or colon
-	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), mustMarshal(value)...)
+	encoded, _ := json.Marshal(value)                                  // The value is a string, a list of strings or a number.
+	checker.normalized = append(append(checker.normalized, checker.body[checker.copied:start]...), encoded...)
 	checker.copied = checker.dec.InputOffset()
 }
 
@@ -234,9 +235,9 @@ func (checker *validator) validateObject(s *Schema, field string) error {
 		property, known := s.Properties[key]
 		switch {
 		case !known && !s.Open:
-			checker.addError(truncateInput(name), "unknown field %q", truncateInput(name))
+			checker.addError(TruncateInput(name), "unknown field %q", TruncateInput(name))
 		case seen[key]:
-			checker.addError(truncateInput(name), "%s is specified more than once", truncateInput(name))
+			checker.addError(TruncateInput(name), "%s is specified more than once", TruncateInput(name))
 		}
 		if !known || seen[key] {
 			property = schemaAny
@@ -416,5 +417,5 @@ func fieldLabel(field string) string {
 	return field
 }
 
-// truncateInput shortens untrusted input before it is included in an error message.
-func truncateInput(s string) string { return directory.Truncate(s, 100) }
+// TruncateInput shortens untrusted input before it is included in an error message.
+func TruncateInput(s string) string { return directory.Truncate(s, 100) }

@@ -1,4 +1,4 @@
-package openapi
+package apischema
 
 import (
 	"encoding/json"
