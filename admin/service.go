@@ -44,6 +44,7 @@ type Deps struct {
 	Backups   *backup.Store    // nil if backups are disabled
 	NewID     func() string    // usually seal.NewID
 	Try       ledger.DryRunFunc
+	Migrate   recovery.MigrateFunc
 	TryStep   importer.StepFunc
 	Resources importer.Resources // parses imported resources
 	// RejectsSecrets checks a connection's client secrets with the identity provider. Its results report whether the
@@ -87,7 +88,7 @@ type Service struct {
 func New(deps Deps) (*Service, error) {
 	switch {
 	case deps.Proposer == nil, deps.Viewer == nil, deps.Operator == nil, deps.Keyring == nil, deps.Egress == nil,
-		deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
+		deps.NewID == nil, deps.Now == nil, deps.Try == nil, deps.Migrate == nil, deps.RejectsSecrets == nil, deps.LocksOut == nil:
 		return nil, errors.New("admin: a required dependency is missing")
 	case deps.Identity.Region == "" || deps.Identity.Cluster == "":
 		return nil, errors.New("admin: the node identity is missing its region or cluster ID")
@@ -126,7 +127,7 @@ func New(deps Deps) (*Service, error) {
 	s.connections = s.newConnectionService()
 	s.recovery = &recovery.Service{
 		Ledger: client, Backups: deps.Backups, Take: s.WriteBackup, Write: deps.Operator.WriteBackup, Now: deps.Now,
-		Logger: deps.Logger,
+		Migrate: deps.Migrate, Logger: deps.Logger,
 	}
 	moves := &move.Service{Ledger: client, Keyring: deps.Keyring, Identity: deps.Identity, Region: deps.Region, Now: deps.Now}
 	reports := &residency.Service{

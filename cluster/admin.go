@@ -22,9 +22,7 @@ import (
 func (n *Node) Remove(ctx context.Context, id, actor string) error {
 	var w wire.Writer
 	w.Text(id)
-	if n.members.removals.isSupported() { // A leader that runs an older release rejects additional fields.
-		w.Text(actor)
-	}
+	w.Text(actor)
 	local := func(ctx context.Context) error { return n.members.remove(ctx, id, actor) }
 	maybeDone, err := n.runOnLeader(ctx, local, callRemove, w.Bytes())
 	if maybeDone && directory.KindOf(err) == directory.KindNotFound {

@@ -10,16 +10,15 @@ import (
 	"domicile/cluster/agreement"
 	"domicile/cluster/storage"
 	"domicile/fsm"
-	"domicile/fsm/command"
+	"domicile/fsm/levels"
 )
 
-// Starting at level 9, the ledger keeps a running checksum of its entries. A node records the checksum for each log
+// The ledger keeps a running checksum of its entries. A node records the checksum for each log
 // index, and compares it with the leader's whenever it confirms a read. Nodes compare by index rather than by seq,
 // because a diverged node may assign different seqs.
 
-// hasRunningChecksum reports whether the ledger keeps a running checksum, which implies that all nodes support the
-// checksum RPCs.
-func (n *Node) hasRunningChecksum() bool { return n.fsm.View().Level() >= command.Level9 }
+// hasRunningChecksum reports whether the ledger keeps a running checksum. Without one, a marker would halt the ledger.
+func (n *Node) hasRunningChecksum() bool { return n.fsm.View().Level() >= levels.V0_19 }
 
 // appendMarker appends a marker, which is an entry without commands. Unlike Raft's barrier, a marker reaches the state
 // machine, so all nodes can compare checksums at its index. If a release is given, the nodes running that release also
@@ -32,8 +31,8 @@ func isComparisonMarker(log *raft.Log) bool {
 	return log.Type == raft.LogCommand && len(log.Data) == 0 && len(log.Extensions) > 0
 }
 
-// checkpoint returns the latest log index and its checksum, which the leader sends to other nodes for comparison. Below
-// level 9, it returns the zero value.
+// checkpoint returns the latest log index and its checksum, which the leader sends to other nodes for comparison. It returns the
+// zero value while the ledger keeps no checksum.
 func (n *Node) checkpoint() agreement.Checkpoint {
 	if !n.hasRunningChecksum() {
 		return agreement.Checkpoint{}
@@ -71,8 +70,8 @@ func (n *Node) verifyChecksum(ctx context.Context, index readIndex) error {
 	return nil
 }
 
-// hasSameChecksum reports whether a node has this node's checksum at this node's latest index. It is true below level 9,
-// where there is nothing to compare.
+// hasSameChecksum reports whether a node has this node's checksum at this node's latest index. It is true while
+// there is nothing to compare.
 func (n *Node) hasSameChecksum(ctx context.Context, server raft.Server) bool {
 	own := n.checkpoint()
 	return own.Index == 0 || n.pollMembers(ctx, subjectEntries, own, []raft.Server{server}, nil).Verdict() == agreement.Confirmed

@@ -41,7 +41,6 @@ func (c Clock) trustedTime() time.Time {
 // voterClocks is what a node knows about the clocks of the other voters.
 type voterClocks struct {
 	atStart     []time.Time // what each known clock showed when the clockBook was created
-	responded   int         // includes the voters whose release sends no clock
 	quorum      int
 	includeSelf bool
 }
@@ -49,7 +48,7 @@ type voterClocks struct {
 // compare judges a node's own time. The elapsed time is that since the clockBook was created.
 func (v *voterClocks) compare(own time.Time, elapsed time.Duration) Clock {
 	own = own.Round(0) // The comparisons must not use the monotonic reading, which no jump affects.
-	clocks, responded := make([]time.Time, 0, MaxVoters), v.responded
+	clocks, responded := make([]time.Time, 0, MaxVoters), len(v.atStart)
 	for _, at := range v.atStart {
 		clocks = append(clocks, at.Add(elapsed))
 	}
@@ -80,7 +79,7 @@ type clockBook struct {
 	voters  atomic.Pointer[voterClocks]
 
 	mu      sync.Mutex
-	atStart map[raft.ServerID]time.Time // zero for a release that sends no clock; guarded by mu
+	atStart map[raft.ServerID]time.Time // guarded by mu
 }
 
 func newClockBook(self raft.ServerID, now func() time.Time) *clockBook {
@@ -93,12 +92,9 @@ func (b *clockBook) read() Clock { return b.voters.Load().compare(b.now(), time.
 
 // record stores the time that a node has just reported. The delay of the response makes that clock look earlier, which is the safe side.
 func (b *clockBook) record(id raft.ServerID, at time.Time) {
-	if !at.IsZero() {
-		at = at.Add(-time.Since(b.started))
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.atStart[id] = at
+	b.atStart[id] = at.Add(-time.Since(b.started))
 }
 
 // publish makes the recorded clocks count, and forgets those of former members.
@@ -117,9 +113,6 @@ func (b *clockBook) publish(servers []raft.Server) {
 		voters++
 		v.includeSelf = v.includeSelf || server.ID == b.self
 		if hasResponded {
-			v.responded++
-		}
-		if !at.IsZero() {
 			v.atStart = append(v.atStart, at)
 		}
 	}

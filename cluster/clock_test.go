@@ -24,7 +24,7 @@ func TestClock_followsTheMedianOfTheVoters(t *testing.T) {
 		"all differ":                     {2 * off, []time.Duration{0, off}, 3, off, false},
 		"two of five are ahead":          {off, []time.Duration{off, 0, 0, 0}, 5, 0, true},
 		"two against one, of five":       {off, []time.Duration{0, 0}, 5, 0, false},
-		"the others run older releases":  {off, nil, 3, off, false},
+		"no other has responded":         {off, nil, 3, off, false},
 		"the clock was set back to 1970": {-57 * year, []time.Duration{0, 0}, 3, 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {

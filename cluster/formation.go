@@ -203,7 +203,7 @@ func (m *membership) bootstrap(ctx context.Context, responses map[string]helloRe
 // Connecting is enough in the first case (see updateAddress), and has no effect in the second. The returned error says
 // why this node is still waiting.
 func (m *membership) announceAddress(ctx context.Context, leader peer.Address) error {
-	if _, err := m.callPeer(ctx, leader, callTerm); err != nil {
+	if _, err := callPeer(ctx, m.callers, leader, callTerm); err != nil {
 		return fmt.Errorf("contact the leader at %s: %w", leader.Host, err)
 	}
 	return newUnknownLeaderError(leader)
@@ -237,6 +237,9 @@ func (n *Node) startOver() error {
 func (m *membership) requestJoin(ctx context.Context, leader peer.Address) error {
 	ctx, cancel := context.WithTimeout(ctx, configChangeTimeout)
 	defer cancel()
+	if _, err := fetchProgress(ctx, m.callers, leader); err != nil { // An old leader would admit this node, and never reach it.
+		return fmt.Errorf("join through %s: %w", leader.Host, err)
+	}
 	var w wire.Writer
 	w.Text(string(m.self.ServerAddress()))
 	body, err := m.callers.Call(ctx, leader, nil, callJoin, w.Bytes())

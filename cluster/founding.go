@@ -25,7 +25,7 @@ type FoundingStatus struct {
 	Members []string // server IDs in the node's Raft configuration; empty if the node has no data
 	Voter   bool
 	// Founded identifies the founding that the node's data comes from, and survives restores. It is 0 for a few seconds
-	// after a node has started or joined, and for regions that were founded before level 9.
+	// after a node has started or joined, and for regions that were founded before v0.19.
 	Founded   directory.Time
 	NotReady  string // why the node is not ready; empty if it is ready
 	Objection string // why this node without data forbids a founding; empty if it allows one

@@ -41,8 +41,7 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	return newUnavailableError(err, "failed to transfer leadership")
 }
 
-// awaitLeader waits until the named node is the leader. The wait can fail if another node wins the election. It can
-// also fail if the previous leader ran an early release, which ignores the requested name.
+// awaitLeader waits until the named node is the leader. The wait can fail if another node wins the election.
 func (n *Node) awaitLeader(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, successorTimeout)
 	defer cancel()
@@ -72,10 +71,7 @@ func (n *Node) TransferLeadership(ctx context.Context) error {
 }
 
 func (s *peerSession) handleHandOver(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
-	to := ""
-	if r.Len() > 0 { // Early releases do not send a name.
-		to = r.Text()
-	}
+	to := r.Text()
 	if err := r.Finish(); err != nil {
 		return err
 	}

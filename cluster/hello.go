@@ -22,11 +22,10 @@ type helloResponse struct {
 	expect    int    // the node's Config.BootstrapExpect
 	founders  string // addresses of the nodes that may bootstrap the cluster, according to this node's configuration
 	leader    peer.Address
-	addresses []string // known addresses of other nodes; not sent by early releases
+	addresses []string // known addresses of other nodes
 }
 
-// A helloRequest says who sends callHello. Early releases send none and reject additional fields, so they get a response
-// without the addresses of other nodes. Releases up to v0.19 do not read the value.
+// A helloRequest says who sends callHello.
 type helloRequest uint64
 
 const (
@@ -34,21 +33,14 @@ const (
 	helloFromMember   helloRequest = 2
 )
 
-func readHelloRequest(r *wire.Reader) helloRequest {
-	if r.Len() == 0 {
-		return 0
-	}
-	return helloRequest(r.Uint())
-}
-
 func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Writer) error {
 	m := s.node.members
-	request, hello := readHelloRequest(r), m.newHelloResponse()
+	request, hello := helloRequest(r.Uint()), m.newHelloResponse()
 	if hello.members == 0 {
 		if request == helloFromMember {
 			m.calls.record(s.peer.From)
 		}
-		// Returning an error stops every node from bootstrapping the cluster, even nodes that run an earlier release.
+		// Returning an error stops every node from bootstrapping the cluster.
 		if err := m.checkMayFound(); err != nil {
 			return err
 		}
@@ -58,9 +50,7 @@ func (s *peerSession) handleHello(_ context.Context, r *wire.Reader, w *wire.Wri
 	w.Uint(uint64(hello.expect))
 	w.Text(hello.founders)
 	w.Text(string(hello.leader.ServerAddress()))
-	if request != 0 {
-		wire.TextList(wire.ForWriter(w), &hello.addresses)
-	}
+	wire.TextList(wire.ForWriter(w), &hello.addresses)
 	return nil
 }
 
@@ -83,9 +73,7 @@ func decodeHelloResponse(r *wire.Reader) (helloResponse, error) {
 		founders: r.Text(),
 		leader:   peer.ParseAddress(raft.ServerAddress(r.Text())),
 	}
-	if r.Len() > 0 {
-		wire.TextList(wire.ForReader(r), &hello.addresses)
-	}
+	wire.TextList(wire.ForReader(r), &hello.addresses)
 	return hello, r.Finish()
 }
 

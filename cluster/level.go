@@ -2,8 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"domicile/cluster/peer"
 	"domicile/fsm/command"
@@ -13,8 +16,10 @@ import (
 // levelInterval is the time between checks of the ledger's level.
 const levelInterval = 100 * time.Millisecond
 
-// raiseLevelLoop raises the ledger's level to the highest one that all nodes support. It acts only while this node is
-// the leader. The level is not raised while a node is unreachable, because that node may come back with an old release.
+var errNotMigrated = errors.New("the region's data is being upgraded; try again")
+
+// raiseLevelLoop raises the ledger's level to the highest one that all nodes support. It acts only while this node is the leader. An
+// unreachable node holds the level at that of the previous release, which it may still run. Any older release would be refused.
 func (n *Node) raiseLevelLoop(ctx context.Context) {
 	ticker := time.NewTicker(levelInterval)
 	defer ticker.Stop()
@@ -33,7 +38,7 @@ func (n *Node) raiseLevelLoop(ctx context.Context) {
 			continue
 		}
 		level, laggard := n.supportedLevel(ctx)
-		if level <= current {
+		if level = max(level, levels.Previous); level <= current {
 			if laggard != blocked {
 				n.logger.Info("new features are disabled until every node supports them", "level", levels.Max,
 					"waiting_for", laggard)
@@ -54,7 +59,7 @@ func (n *Node) supportedLevel(ctx context.Context) (level uint64, laggard string
 		if server.ID == n.self.ID {
 			continue
 		}
-		p, err := n.members.fetchProgress(ctx, peer.ParseAddress(server.Address))
+		p, err := fetchProgress(ctx, n.callers, peer.ParseAddress(server.Address))
 		if err != nil {
 			return 0, peer.NodeName(server.ID)
 		}
@@ -79,4 +84,32 @@ func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 		}
 	}
 	return nil
+}
+
+func (n *Node) checkRelease(ctx context.Context, other peer.Address) error {
+	_, err := fetchProgress(ctx, n.callers, other)
+	return err
+}
+
+// checkLoggedLevels returns an error if replaying the log from the given level would reach one that lies between two releases. The
+// state machine would halt there, but only after an election has changed the log.
+func checkLoggedLevels(logs raft.LogStore, level uint64) error {
+	first, firstErr := logs.FirstIndex()
+	last, lastErr := logs.LastIndex()
+	for index := max(first, 1); index <= last && level < levels.V0_42; index++ {
+		var log raft.Log
+		if logs.GetLog(index, &log) != nil || log.Type != raft.LogCommand {
+			continue
+		}
+		entry, _ := command.DecodeEntry(log.Data) // The state machine reports an entry that it cannot read.
+		for _, c := range entry.Commands {
+			if raise, ok := c.Payload.(*command.RaiseLevel); ok {
+				level = max(level, raise.Level)
+			}
+		}
+		if err := levels.CheckReleased(level); err != nil {
+			return err
+		}
+	}
+	return errors.Join(firstErr, lastErr)
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -121,7 +122,7 @@ func (m *membership) admit(ctx context.Context, joiner peer.Address) error {
 			m.logger.Info("a node has a new network address", "member", peer.NodeName(joiner.ID), "address", joiner.Host)
 			return m.addServer(ctx, server.Suffrage, joiner)
 		case peer.NodeName(existing.ID) == peer.NodeName(joiner.ID):
-			if _, err := m.callPeer(ctx, existing, callTerm); err == nil {
+			if _, err := callPeer(ctx, m.callers, existing, callTerm); err == nil {
 				return fmt.Errorf("node name %q is already used by the node at %s; give each node its own certificate",
 					peer.NodeName(joiner.ID), existing.Host)
 			}
@@ -145,7 +146,10 @@ func (m *membership) checkMayAdd(ctx context.Context, joiner peer.Address) error
 	if m.disputedAt() != 0 {
 		return newUnavailableError(nil, "%s", errDisputed)
 	}
-	p, err := m.fetchProgress(ctx, joiner)
+	p, err := fetchProgress(ctx, m.callers, joiner)
+	if errors.Is(err, peer.ErrOldRelease) {
+		return newUnavailableError(nil, "%s", err)
+	}
 	if err != nil {
 		return newUnavailableError(err, "the leader cannot reach this node at %s; check peer.advertise and the firewall", joiner.Host)
 	}
@@ -177,10 +181,10 @@ func (m *membership) addServer(ctx context.Context, suffrage raft.ServerSuffrage
 	return await(ctx, m.raft.AddNonvoter(member.ID, member.ServerAddress(), 0, 0))
 }
 
-func (m *membership) callPeer(ctx context.Context, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
+func callPeer(ctx context.Context, callers *peer.Client, to peer.Address, kind peer.Kind) (*wire.Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	body, err := m.callers.Call(ctx, to, nil, kind)
+	body, err := callers.Call(ctx, to, nil, kind)
 	if err != nil {
 		return nil, err
 	}
@@ -319,20 +323,10 @@ func (m *membership) remove(ctx context.Context, id, actor string) error {
 		}
 		return errNotLeader
 	}
-	// If the ledger does not record removals, just remove the server from the Raft configuration.
-	step := func() error { return m.removeServer(ctx, servers[i]) }
-	if m.removals.isSupported() {
-		if err := m.removals.recordRemoval(ctx, servers[i].ID, actor); err != nil {
-			return err
-		}
-		step = func() error {
-			m.advanceRemoval(ctx)
-			return nil
-		} // reconcileLoop completes the removal.
+	if err := m.removals.recordRemoval(ctx, servers[i].ID, actor); err != nil {
+		return err
 	}
-	if err := step(); err != nil {
-		return fmt.Errorf("remove %q: %w", id, err)
-	}
+	m.advanceRemoval(ctx) // reconcileLoop completes the removal.
 	m.logger.Info("removed a node from the cluster", "member", peer.NodeName(servers[i].ID))
 	return nil
 }

@@ -158,8 +158,9 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
 		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.encodeRejectionIfRemoved,
-		OnMisdirected: n.calls.record,
+		OnMisdirected: n.calls.record, CheckRelease: n.checkRelease,
 	})
+	n.callers = peer.NewClient(n.link)
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
 	committed := storage.ReadCommitted(config.DataDir, n.incarnation)
 	n.storage, err = storage.Open(storage.Config{
@@ -177,6 +178,9 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 		Settings:  settings,
 	})
 	if err != nil {
+		return err
+	}
+	if err := checkLoggedLevels(n.storage.Logs, n.fsm.View().Level()); err != nil {
 		return err
 	}
 	if err := raftfix.UndoPartialBootstrap(n.storage.Logs, n.storage.Stable, n.storage.Snapshots); err != nil {
@@ -262,7 +266,6 @@ func (n *Node) raftConfig() *raft.Config {
 // initComponents creates the components that depend on Raft.
 func (n *Node) initComponents(joining bool) {
 	timing := n.config.Timing
-	n.callers = peer.NewClient(n.link)
 	n.leadership = newLeadership(n.self, n.logger, n.metrics)
 	n.leadership.raft, n.leadership.transfers = n.raft, n.watchTransfers(maxBarrierRejection)
 	n.leadership.hasChecksum = n.hasRunningChecksum

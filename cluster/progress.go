@@ -1,19 +1,20 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"domicile/cluster/peer"
-	"domicile/cluster/storage"
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
-// progressReport is the status that a node reports about itself. Fields that older releases do not send are zero.
+// progressReport is the status that a node reports about itself.
 type progressReport struct {
 	directory.Health
 
@@ -28,8 +29,7 @@ type progressReport struct {
 }
 
 // handleProgress serves callProgress. It reports this node's log position, supported level and health. If the request
-// contains a seq, the handler waits briefly for that seq to be applied and then reports only the position. Releases
-// up to v0.5 respond without waiting.
+// contains a seq, the handler waits briefly for that seq to be applied and then reports only the position.
 func (s *peerSession) handleProgress(ctx context.Context, r *wire.Reader, w *wire.Writer) error {
 	if r.Len() > 0 {
 		ctx, cancel := context.WithTimeout(ctx, appliedWait)
@@ -80,33 +80,29 @@ func fetchPosition(ctx context.Context, callers *peer.Client, member peer.Addres
 	return p, r.Err()
 }
 
-// fetchProgress requests the progress of another node.
-func (m *membership) fetchProgress(ctx context.Context, member peer.Address) (progressReport, error) {
-	r, err := m.callPeer(ctx, member, callProgress)
+// fetchProgress requests the progress of another node. If that node is older than the previous release, the error wraps
+// peer.ErrOldRelease, so that the node counts as down.
+func fetchProgress(ctx context.Context, callers *peer.Client, member peer.Address) (progressReport, error) {
+	r, err := callPeer(ctx, callers, member, callProgress)
 	if err != nil {
 		return progressReport{}, err
 	}
 	var p progressReport
 	p.last, p.Seq, p.level, p.Version = r.Uint(), r.Uint(), r.Uint(), r.Text()
-	if expiry := r.Uint(); expiry > 0 {
-		p.Certificate = time.Unix(int64(expiry), 0).UTC()
+	if r.Err() == nil && p.level < levels.Previous {
+		return progressReport{}, fmt.Errorf("%s runs %s, but %w", peer.NodeName(member.ID), cmp.Or(p.Version, "v0.2 or earlier"), peer.ErrOldRelease)
 	}
+	p.Certificate = time.Unix(int64(r.Uint()), 0).UTC()
 	p.DiskFree, p.DiskSize, p.unwritable = r.Uint(), r.Uint(), r.Bool()
-	if r.Len() > 0 {
-		p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
-	} else { // Releases up to v0.11 do not distinguish a full disk from a stalled one.
-		p.DiskFull = p.unwritable && p.DiskFree < storage.DefaultSettings().MinFreeBytes(p.DiskSize)
-	}
-	if r.Len() > 0 { // Releases up to v0.41 send no clock, and count as having memory to spare.
-		p.clock, p.doubtsClock, p.memoryFull = time.UnixMicro(r.Int()), r.Bool(), r.Bool()
-	}
+	p.DiskFull, p.unready, p.Divergence = r.Bool(), r.Bool(), directory.Divergence(r.Text())
+	p.clock, p.doubtsClock, p.memoryFull = time.UnixMicro(r.Int()), r.Bool(), r.Bool()
 	return p, r.Err() // Newer releases may send more fields.
 }
 
 // checkProgress fetches another node's progress. If that node has not caught up with this node's log, the returned
 // string gives the reason. Otherwise the string is empty.
 func (m *membership) checkProgress(ctx context.Context, server raft.Server) (p progressReport, problem string) {
-	p, err := m.fetchProgress(ctx, peer.ParseAddress(server.Address))
+	p, err := fetchProgress(ctx, m.callers, peer.ParseAddress(server.Address))
 	switch {
 	case err != nil:
 		return p, "is unreachable"

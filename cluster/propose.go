@@ -11,6 +11,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 	"domicile/internal/seal"
 	"domicile/internal/telemetry"
@@ -112,6 +113,9 @@ func (n *Node) encodeRequest(r *request) {
 		r.command.Deadline = n.ledgerTime() + directory.Time(r.lifetime.Microseconds())
 	}
 	r.encoded, r.level = r.command.EncodeWithLevel()
+	if r.command.Payload.Kind() != command.KindRaiseLevel {
+		r.level = max(r.level, levels.Previous)
+	}
 }
 
 // ledgerTime estimates the timestamp that the leader would assign now. It adjusts this node's time by the last known

@@ -66,7 +66,7 @@ func (q *quorumMonitor) probeVoters(ctx context.Context) (names []string, voters
 			continue
 		}
 		wg.Go(func() {
-			if _, err := q.node.members.callPeer(ctx, peer.ParseAddress(voter.Address), callTerm); err != nil {
+			if _, err := callPeer(ctx, q.node.callers, peer.ParseAddress(voter.Address), callTerm); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				names = append(names, peer.NodeName(voter.ID))

@@ -13,6 +13,7 @@ import (
 	"domicile/cluster/peer"
 	"domicile/fsm"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 	"domicile/internal/pause"
@@ -22,6 +23,14 @@ import (
 // callers. A local view requires none, but fails unless this node's state was confirmed within Timing.Cutoff. Any error
 // is a *directory.Error of kind KindUnavailable.
 func (n *Node) View(ctx context.Context, f state.Freshness) (*state.View, error) {
+	view, err := n.viewAtAnyLevel(ctx, f)
+	if err == nil && view.Level() < levels.Previous {
+		return nil, newUnavailableError(nil, "%s", errNotMigrated)
+	}
+	return view, err
+}
+
+func (n *Node) viewAtAnyLevel(ctx context.Context, f state.Freshness) (*state.View, error) {
 	seq := f.Seq()
 	if n.members.isRemovedAndLeaderless() {
 		return nil, newUnavailableError(nil, "%s", errRemoved)
@@ -222,7 +231,7 @@ type readIndex struct {
 	seq    uint64
 	at     directory.Time
 	voters []string // server addresses
-	// checkpoint is sent only at level 9 or higher, because earlier releases reject additional fields.
+
 	checkpoint agreement.Checkpoint
 	leader     peer.Address // the node that responded; not sent
 }
@@ -232,20 +241,13 @@ func readIndexFields(f wire.Fields, i *readIndex) {
 	wire.Uint(f, &i.seq)
 	wire.Int(f, &i.at)
 	wire.TextList(f, &i.voters)
+	checkpointFields(f, &i.checkpoint)
 }
 
-func (i *readIndex) encode(w *wire.Writer) {
-	readIndexFields(wire.ForWriter(w), i)
-	if i.checkpoint.Index != 0 {
-		checkpointFields(wire.ForWriter(w), &i.checkpoint)
-	}
-}
+func (i *readIndex) encode(w *wire.Writer) { readIndexFields(wire.ForWriter(w), i) }
 
 func decodeReadIndex(r *wire.Reader) (readIndex, error) {
 	i := wire.Read(r, readIndexFields)
-	if r.Len() > 0 {
-		checkpointFields(wire.ForReader(r), &i.checkpoint)
-	}
 	return *i, r.Finish()
 }
 

@@ -78,7 +78,7 @@ func (n *Node) hasWritablePeer(ctx context.Context) bool {
 			continue
 		}
 		go func() {
-			p, err := n.members.fetchProgress(ctx, peer.ParseAddress(voter.Address))
+			p, err := fetchProgress(ctx, n.callers, peer.ParseAddress(voter.Address))
 			results <- err == nil && !p.unwritable && !p.unready
 		}()
 	}

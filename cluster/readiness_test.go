@@ -55,7 +55,7 @@ func TestReady_toleratesFullDisksOnAllNodes(t *testing.T) {
 // level before the test kills the node.
 func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 	clustertest.OnFakeClock(t, func(t *testing.T) {
-		c := newFullDiskCluster(t)
+		c, disk := newFullDiskCluster(t)
 		clustertest.Eventually(t, "a node waits for the level", func() bool {
 			return strings.Contains(fmt.Sprint(c.Node(0).CheckReady()), "waiting for the feature level")
 		}, func() any { return c.Node(0).CheckReady() })
@@ -65,20 +65,21 @@ func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 				t.Errorf("node %d waits for a member that is down", node)
 			}
 		}
+		disk.Full.Store(false)
 		c.WaitReady()
-		if level := c.Node(c.WaitForLeader()).Status().Level; level == levels.Max {
-			t.Errorf("the level rose to %d, so nothing was tested", level)
+		if level := c.Node(c.WaitForLeader()).Status().Level; level != levels.Previous {
+			t.Errorf("the level rose to %d, want %d", level, levels.Previous)
 		}
 	})
 }
 
 // newFullDiskCluster starts a new three-node region that rejects all writes because its disks are full.
-func newFullDiskCluster(t *testing.T) *clustertest.Cluster {
+func newFullDiskCluster(t *testing.T) (*clustertest.Cluster, *cluster.FaultyDisk) {
 	disk := new(cluster.FaultyDisk)
 	disk.Full.Store(true)
 	return clustertest.New(t, 3, clustertest.Options{
 		Start: func(ctx context.Context, config cluster.Config) (*cluster.Node, error) {
 			return cluster.StartWithDisk(ctx, config, disk)
 		},
-	})
+	}), disk
 }

@@ -29,9 +29,6 @@ type removalRecords struct {
 	logged map[string]directory.Time // nodes whose rejection has been logged, with their removal times; guarded by mu
 }
 
-// isSupported reports whether the ledger records removals, which it does starting at level 6.
-func (r *removalRecords) isSupported() bool { return r.view().Level() >= command.Level6 }
-
 // removedAt returns when an operator removed the server, or 0 if it was not removed.
 func (r *removalRecords) removedAt(id raft.ServerID) directory.Time {
 	if node, known := r.view().KnownNode(peer.NodeName(id)); known {
@@ -76,9 +73,6 @@ func (m *membership) activeServers() []raft.Server {
 
 // recordNewNodes records the names of new nodes in the ledger.
 func (m *membership) recordNewNodes(ctx context.Context) {
-	if !m.removals.isSupported() {
-		return
-	}
 	var names []string
 	for _, server := range m.servers() {
 		if _, known := m.removals.view().KnownNode(peer.NodeName(server.ID)); !known {
@@ -110,7 +104,7 @@ func (m *membership) advanceRemoval(ctx context.Context) bool {
 			return await(ctx, m.raft.DemoteVoter(server.ID, 0, 0)) == nil
 		}
 		at := time.UnixMicro(int64(removedAt))
-		if _, err := m.callPeer(ctx, peer.ParseAddress(server.Address), callTerm); err == nil &&
+		if _, err := callPeer(ctx, m.callers, peer.ParseAddress(server.Address), callTerm); err == nil &&
 			m.config.Now().Sub(at) < m.config.Timing.Leave {
 			continue
 		}

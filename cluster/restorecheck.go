@@ -43,7 +43,7 @@ func (c Config) checkRegionIsDown(ctx context.Context) error {
 	defer link.Fence()
 	link.Serve(func(from peer.Conn) {
 		f, err := peer.ReadFrame(bufio.NewReader(from))
-		if err == nil && f.Kind == callHello && readHelloRequest(wire.NewReader(string(f.Body))) == helloFromMember {
+		if err == nil && f.Kind == callHello && helloRequest(wire.NewReader(string(f.Body)).Uint()) == helloFromMember {
 			calls.record(from.From)
 		}
 	}, func(peer.Conn) {})

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"domicile/fsm/levels"
 )
 
 // memoryReportLifetime is how long a voter counts as up after its last report.
@@ -68,6 +66,4 @@ func (n *Node) surveyOwnMemory(servers []raft.Server) {
 
 // RefusesGrowth reports whether requests that add much data must be refused, because no majority of the voters is up and has memory
 // to spare. It never blocks. Propose does not check it, because a request must not fail between two of its commands.
-func (n *Node) RefusesGrowth() bool {
-	return n.room.lacksRoom.Load() && n.fsm.View().Level() >= levels.V0_42
-}
+func (n *Node) RefusesGrowth() bool { return n.room.lacksRoom.Load() }

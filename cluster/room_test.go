@@ -6,10 +6,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"domicile/fsm/fsmtest"
-	"domicile/fsm/levels"
-	"domicile/fsm/state"
 )
 
 func TestRoom_needsMajorityOfVotersUpAndNotFull(t *testing.T) {
@@ -35,16 +31,6 @@ func TestRoom_needsMajorityOfVotersUpAndNotFull(t *testing.T) {
 		}
 		if got := book.lacksRoom.Load(); got != want {
 			t.Errorf("%s: the region lacks room: %t, want %t", members, got, want)
-		}
-	}
-}
-
-func TestRoom_refusalsBeginAtLevel25(t *testing.T) {
-	for level, want := range map[uint64]bool{levels.V0_41: false, levels.V0_42: true} {
-		n := &Node{fsm: fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, level).FSM}
-		n.room.lacksRoom.Store(true)
-		if got := n.RefusesGrowth(); got != want {
-			t.Errorf("at level %d, a full region refuses growth: %t", level, got)
 		}
 	}
 }

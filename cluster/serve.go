@@ -231,10 +231,7 @@ func (s *peerSession) handleLeaderLost(ctx context.Context, r *wire.Reader, w *w
 }
 
 func (s *peerSession) handleRemove(ctx context.Context, r *wire.Reader, _ *wire.Writer) error {
-	id, actor := r.Text(), ""
-	if r.Len() > 0 { // Releases up to v0.5 do not send the actor.
-		actor = r.Text()
-	}
+	id, actor := r.Text(), r.Text()
 	if err := r.Finish(); err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func TestJoin_halfJoinedNodeContinuesInItsOwnRegion(t *testing.T) {
 	})
 }
 
-// A leader of v0.19 adds a node without looking at its log.
+// A leader of v0.19 added nodes without looking at their logs, and such a node may still be a non-voter.
 func TestJoin_nodeOfAnotherHistoryIsNeverPromoted(t *testing.T) {
 	forEachHalfJoin(t, func(w *world, joiner *machine) {
 		self := peer.ParseAddress(joiner.node().RaftTransport().LocalAddr())

@@ -79,7 +79,7 @@ func (n *Node) fetchEntryDigests(servers []raft.Server, index, snapshotIndex uin
 			if err != nil {
 				return
 			}
-			if r, err := decodeResponse(body); err == nil { // Releases up to v0.19 return an error.
+			if r, err := decodeResponse(body); err == nil {
 				if digest := wire.Read(r, entryDigestFields); r.Err() == nil {
 					digests[i] = *digest
 				}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -173,7 +174,7 @@ func (n *Node) queryMembers(ctx context.Context, queries ...func(context.Context
 func (n *Node) fetchHealth(ctx context.Context, m *directory.Member) {
 	if m.Self {
 		m.State, m.Health = directory.MemberUp, n.health()
-	} else if p, err := n.members.fetchProgress(ctx, addressOf(m)); err == nil {
+	} else if p, err := fetchProgress(ctx, n.callers, addressOf(m)); err == nil {
 		m.State, m.Health = directory.MemberUp, p.Health
 	} else {
 		m.State = directory.MemberDown
@@ -224,14 +225,14 @@ func (n *Node) CheckReady() error {
 	if n.members.joining.Load() { // The node is not ready until clearJoining has cleared this flag.
 		return errNotCaughtUp
 	}
-	if level := n.fsm.View().Level(); level < levels.Max && !n.readiness.levelSettled.Load() {
+	if level := n.fsm.View().Level(); level < levels.Previous || level < levels.Max && !n.readiness.levelSettled.Load() {
 		return fmt.Errorf("waiting for the feature level to be raised from %d", level)
 	}
 	return nil
 }
 
-// checkRecentlyConfirmed returns an error if this node is cut off from the leader. If a certificate problem is the
-// cause, the error describes the problem.
+// checkRecentlyConfirmed returns an error if this node is cut off from the leader. If a certificate or a peer's
+// release is the cause, the error says so.
 func (n *Node) checkRecentlyConfirmed() error {
 	var err error
 	age := n.reads.age()
@@ -243,7 +244,8 @@ func (n *Node) checkRecentlyConfirmed() error {
 	default:
 		return nil
 	}
-	if cause := n.link.CertificateError(min(age, time.Minute)); cause != nil {
+	within := min(age, time.Minute)
+	if cause := cmp.Or(n.link.CertificateError(within), n.link.ReleaseError(within)); cause != nil {
 		return fmt.Errorf("%w: %w", err, cause)
 	}
 	if cause := n.members.waiting.get(); cause != nil {

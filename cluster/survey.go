@@ -51,7 +51,7 @@ func (n *Node) survey(ctx context.Context, server raft.Server) {
 	defer cancel()
 	// A response that has waited, as during a pause of this process, shows an outdated time.
 	asked := time.Now()
-	if p, err := n.members.fetchProgress(ctx, peer.ParseAddress(server.Address)); err == nil && time.Since(asked) <= memberTimeout {
+	if p, err := fetchProgress(ctx, n.callers, peer.ParseAddress(server.Address)); err == nil && time.Since(asked) <= memberTimeout {
 		n.clocks.record(server.ID, p.clock)
 		n.clocks.publish(n.members.servers())
 		n.room.record(server.ID, memoryReport{p.memoryFull, time.Now()}, n.members.servers())

@@ -214,7 +214,7 @@ func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Re
 	if refusal := tx.validateMappedRoles(o, &next); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if refusal := tx.validateMappedTeams(o, next.Manual.Teams, p.KeepTeams); refusal != nil {
+	if refusal := tx.validateMappedTeams(o, next.Manual.Teams); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if refusal := validateConversion(o, p.Convert, directory.SourceSCIM); refusal != nil {
@@ -299,9 +299,8 @@ func (tx *txn) grantsFromGroups(o *state.Organization, user *directory.User) (gr
 	return grants
 }
 
-// migrateConvertedUsers runs when the ledger reaches level 4. From that level on, switching a user to manual management
-// converts their group access into grants. This migration creates the missing grants for users who were switched
-// earlier.
+// migrateConvertedUsers creates the grants of users who were switched to manual management before v0.5. Since then, the switch
+// converts their group access into grants.
 func (tx *txn) migrateConvertedUsers() {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		o, _ := tx.state.WritableOrganization(found.Record().ID)

@@ -1,19 +1,9 @@
 package fsm
 
 import (
-	"slices"
-
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
-
-// startCountingActivity begins the daily counts of all organizations. It runs when the ledger reaches level 12.
-func (tx *txn) startCountingActivity() {
-	for _, existing := range slices.Collect(tx.state.Organizations()) {
-		o, _ := tx.state.WritableOrganization(existing.Record().ID)
-		tx.state.StartCountingActivity(o)
-	}
-}
 
 // countSyncRow adds a row of the sync log to the daily counts. It skips requests that changed nothing, and the actions of
 // administrators, which the sync log also records.

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -13,7 +14,7 @@ type activityCounts = [directory.NumActivities]uint64
 
 func newCountingLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level12})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	return l.withAcme(2)
 }
 
@@ -64,16 +65,16 @@ func TestActivity_countsSignInsAndProviderRequests(t *testing.T) {
 	l.wantActivity(l.now, want)
 }
 
-func TestActivity_startsAtLevel12(t *testing.T) {
+func TestActivity_startsWithV0_19(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level11})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.withAcme(1).mustApply("acme", l.signInCommand(0, 1))
 	if _, started := l.organization("acme").ActivityStart(); started {
-		t.Error("activity is counted at level 11")
+		t.Error("activity is counted before v0.19")
 	}
 	before := l.now
 	l.now += directory.StartOfDay(1)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level12})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	if start, _ := l.organization("acme").ActivityStart(); start != l.now {
 		t.Errorf("counting began at %d, want %d", start, l.now)
 	}
@@ -107,7 +108,7 @@ func TestActivity_movesWithOrganizationButIsNotCopied(t *testing.T) {
 		}
 		l := newLedger(t)
 		l.now += directory.StartOfDay(2)
-		l.mustApply("", &command.RaiseLevel{Level: command.Level12})
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 		part := directory.PartIDOf(archive.Bytes())
 		l.mustApply("acme", &command.StagePart{ID: part, Content: archive.String()})
 		l.mustApply("acme", &command.Arrive{Reason: reason, Parts: []directory.PartID{part}})

@@ -8,11 +8,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func newAPILedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level11})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.mustApply("", newPutApplicationCommand("portal", 0))
 	l.mustApply("", newPutApplicationCommand("wiki", 0))
 	l.mustApply("", newPutAPICommand("invoices"))

@@ -328,56 +328,12 @@ func checkVersion(expected, current uint64) *directory.Error {
 	return directory.Errorf(directory.KindStale, "", "the resource is at version %d (expected %d)", current, expected)
 }
 
-// checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. From level 3 on, an expected
-// version of 0 means that the resource must not exist. Below level 3, 0 matches any version.
+// checkUpsertVersion is like checkVersion, but for a resource that may not exist yet. From v0.5 on, an expected
+// version of 0 means that the resource must not exist. Before v0.5, 0 matches any version.
 func (tx *txn) checkUpsertVersion(expected, current uint64) *directory.Error {
-	if expected == 0 && current != 0 && tx.state.Level() >= command.Level3 {
+	if expected == 0 && current != 0 && tx.state.Level() >= levels.V0_5 {
 		return directory.Errorf(directory.KindStale, "",
 			"the resource was created by another request and is now at version %d", current)
 	}
 	return checkVersion(expected, current)
-}
-
-func raiseLevel(tx *txn, r *command.RaiseLevel) (command.Result, *directory.Error) {
-	if r.Level > levels.Max {
-		panic(fmt.Sprintf("level %d is higher than this binary supports (%d); run a newer release", r.Level, levels.Max))
-	}
-	if r.Level <= tx.state.Level() {
-		return command.Result{Version: tx.state.Level()}, nil
-	}
-	if tx.state.Level() < command.Level4 && r.Level >= command.Level4 {
-		tx.migrateConvertedUsers()
-	}
-	// Record the bootstrap time only for a new ledger, which jumps from level 1 to level 9 or higher in one step. An
-	// upgraded ledger starts at the level of its previous release, and its bootstrap time is unknown.
-	if tx.state.Level() == levels.First && r.Level >= command.Level9 {
-		tx.state.SetBootstrappedAt(tx.now)
-	}
-	from := tx.state.Level()
-	reaches := func(level uint64) bool { return from < level && r.Level >= level }
-	if reaches(command.Level10) {
-		tx.recordKeyCreators()
-	}
-	tx.state.SetLevel(r.Level)
-	if reaches(levels.V0_5) {
-		tx.state.BeginFeed(tx.seq)
-	}
-	if reaches(command.Level10) {
-		tx.dropErasuresFromTestCopies()
-	}
-	if reaches(command.Level12) {
-		tx.startCountingActivity()
-	}
-	if reaches(command.Level15) {
-		tx.bindAllEarlierRequests()
-	}
-	if reaches(command.Level16) {
-		tx.storeFactsFromAuditLogs()
-	}
-	if reaches(levels.V0_42) {
-		for o := range tx.state.Organizations() {
-			tx.state.QueueSignInBacklog(o)
-		}
-	}
-	return tx.resultForChange(tx.now), nil
 }

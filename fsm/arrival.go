@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/feed"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -20,8 +21,8 @@ func stageArchivePart(tx *txn, p *command.StagePart) (command.Result, *directory
 		return command.Result{}, nil
 	}
 	maxParts, maxBytes := directory.MaxPendingArchiveParts, directory.MaxPendingArchiveBytes
-	if tx.state.Level() < command.Level17 {
-		maxParts, maxBytes = directory.MaxPendingArchivePartsBeforeLevel17, directory.MaxPendingArchiveBytesBeforeLevel17
+	if tx.state.Level() < levels.V0_41 {
+		maxParts, maxBytes = directory.MaxPendingArchivePartsBeforeV0_41, directory.MaxPendingArchiveBytesBeforeV0_41
 	}
 	_, exists := tx.state.ArchivePart(tx.organizationID, p.ID)
 	if !exists && (state.ArchiveParts.Count(tx.state) >= maxParts || tx.state.PendingArchiveBytes()+len(p.Content) > maxBytes) {
@@ -66,13 +67,13 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		tx.carryOverAgentBans(o.Record())
 	}
 	tx.seq = tx.state.AddArrivingOrganization(a)
-	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= command.Level10 {
+	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= levels.V0_19 {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)
 	}
-	tx.state.StartCountingActivity(o)
-	tx.state.QueueSignInBacklog(o)
-	tx.bindEarlierRequests(o)
-	tx.storeFactsFromAuditLog(o, cmd.Reason == directory.ArrivalCopied)
+	if cmd.Reason == directory.ArrivalCopied && tx.state.Level() >= levels.V0_41 {
+		o.MarkTestCopy()
+	}
+	tx.migrateArrival(o)
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {
@@ -151,7 +152,7 @@ func (tx *txn) stagedParts(ids []directory.PartID) (parts []string, _ *directory
 			"%d of %d archive parts are missing; import the earlier archive first", len(ids)-len(parts), len(ids))
 	}
 	maxHistory := 0
-	if tx.state.Level() >= command.Level17 {
+	if tx.state.Level() >= levels.V0_41 {
 		maxHistory = directory.MaxArchiveHistoryBytes // The actual amount is known only after parsing.
 	}
 	return parts, directory.CheckArchiveSize(size, maxHistory)

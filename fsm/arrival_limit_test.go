@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -25,14 +26,14 @@ func applyToFork(s *state.State, p command.Payload) *directory.Error {
 	return refusal
 }
 
-func TestStagePart_limitsGrowAtLevel17(t *testing.T) {
+func TestStagePart_limitsGrowWithV0_41(t *testing.T) {
 	for _, test := range []struct {
 		level   uint64
 		content string
 		want    int
 	}{
-		{command.Level16, fillerPart, 1 << 10}, {command.Level17, fillerPart, 9 << 10},
-		{command.Level16, "x", 32_768}, {command.Level17, "x", 65_536},
+		{levels.V0_19, fillerPart, 1 << 10}, {levels.V0_41, fillerPart, 9 << 10},
+		{levels.V0_19, "x", 32_768}, {levels.V0_41, "x", 65_536},
 	} {
 		s := newForkAtLevel(test.level)
 		stage := func(n int) *directory.Error {
@@ -54,7 +55,7 @@ func TestStagePart_limitsGrowAtLevel17(t *testing.T) {
 }
 
 func TestImportArchive_limitsDataThatIsNotHistory(t *testing.T) {
-	for _, level := range []uint64{command.Level16, command.Level17} {
+	for _, level := range []uint64{levels.V0_19, levels.V0_41} {
 		source := newForkAtLevel(level)
 		if refusal := applyToFork(source, &command.CreateOrganization{
 			OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"},
@@ -63,7 +64,7 @@ func TestImportArchive_limitsDataThatIsNotHistory(t *testing.T) {
 		}
 		o, _ := source.Organization("acme")
 		archive := encodeArchive(t, source.Publish(), o)
-		if (o.HistoryBytes() > 0) != (level >= command.Level17) {
+		if (o.HistoryBytes() > 0) != (level >= levels.V0_41) {
 			t.Fatalf("at level %d, the organization has %d bytes of history", level, o.HistoryBytes())
 		}
 		limit := directory.MaxArchiveBytes + o.HistoryBytes()

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/state"
@@ -23,7 +22,7 @@ func (tx *txn) audit(event, subject, detail string, changes ...directory.AuditCh
 	}
 }
 
-// auditManual is like audit, but does nothing below level 6 or if an identity provider sent the command.
+// auditManual is like audit, but does nothing before v0.11 or if an identity provider sent the command.
 func (tx *txn) auditManual(event, subject, detail string, changes ...directory.AuditChange) {
 	if tx.shouldAuditManual() {
 		tx.audit(event, subject, detail, changes...)
@@ -37,10 +36,10 @@ func (tx *txn) flushAuditRow() {
 }
 
 func (tx *txn) shouldAuditManual() bool {
-	return tx.state.Level() >= command.Level6 && !directory.IsProviderActor(tx.actor)
+	return tx.state.Level() >= levels.V0_11 && !directory.IsProviderActor(tx.actor)
 }
 
-// writeAuditRow appends the pending audit row, if any, to the organization's log. From level 6 on, the row also goes to
+// writeAuditRow appends the pending audit row, if any, to the organization's log. From v0.11 on, the row also goes to
 // the region's log in these cases:
 //   - The command has no organization.
 //   - The command created or deleted an organization. The region's log then keeps only the organization's ID and slug.
@@ -60,7 +59,7 @@ func (tx *txn) writeAuditRow() {
 		own.Address = tx.auditedAddress(o)
 		tx.state.AppendAudit(o, tx.chainAuditRow(own.Truncate(), o.LastAuditRow))
 	}
-	if tx.state.Level() >= command.Level6 && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
+	if tx.state.Level() >= levels.V0_11 && (refusal != nil || row.Event == eventCreated || tx.auditInRegion) {
 		if row.Organization = tx.organizationID; row.Organization != "" && !tx.auditInRegion {
 			row.Detail, row.Changes = "", nil
 		}
@@ -71,7 +70,7 @@ func (tx *txn) writeAuditRow() {
 // auditedAddress returns the caller's IP address if the actor is one of the organization's users or API keys. The operator's address is
 // not the organization's business, and no erasure could find that of a break-glass account or a setup link.
 func (tx *txn) auditedAddress(o *state.Organization) string {
-	if tx.address == "" || tx.state.Level() < levels.V0_42 {
+	if tx.address == "" {
 		return ""
 	}
 	if id, ok := strings.CutPrefix(tx.actor, directory.ActorUserPrefix); ok && o.UserIncludingDeleted(directory.ResourceID(id)) != nil {
@@ -86,12 +85,12 @@ func (tx *txn) auditedAddress(o *state.Organization) string {
 // chainAuditRow links a row to the last row of its hash chain. The row's salts are derived from the request ID, which
 // is random, never exposed, and soon discarded.
 func (tx *txn) chainAuditRow(row *directory.AuditRow, last func(directory.AuditChain) *directory.AuditRow) *directory.AuditRow {
-	if tx.state.Level() >= command.Level7 {
+	if tx.state.Level() >= levels.V0_11 {
 		secret := tx.id[:]
 		if row.Ordinal > 0 { // rows must not share salts, or one row would reveal the salts that were erased from another
 			secret = binary.BigEndian.AppendUint32(slices.Clone(secret), row.Ordinal)
 		}
-		if tx.state.Level() >= command.Level17 {
+		if tx.state.Level() >= levels.V0_41 {
 			row.LinkWithSeed(last(row.Chain()), secret)
 		} else {
 			row.LinkTo(last(row.Chain()), secret)

@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -17,7 +18,7 @@ type onboarding struct{ *ledger }
 
 func newOnboarding(t *testing.T) onboarding {
 	l := onboarding{newLedger(t)}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level11})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.createAcme()
 	l.changeSettings(func(s *command.SettingsFields) { s.AutoActivate = true })
 	return l
@@ -267,9 +268,9 @@ func TestAutoActivation_leavesRiskyRequestsForReview(t *testing.T) {
 // An earlier release did not record whether an organization once had a connection.
 func TestAutoActivation_skipsOrganizationsFromBeforeTheUpgrade(t *testing.T) {
 	l := onboarding{newLedger(t)}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.createAcme()
-	l.mustApply("", &command.RaiseLevel{Level: command.Level11})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.changeSettings(func(s *command.SettingsFields) { s.AutoActivate = true })
 	l.mustApply("acme", l.draft())
 	l.verify()
@@ -387,9 +388,9 @@ func TestAutoActivation_keepsRequestSubmittedIfItsClientWasTaken(t *testing.T) {
 }
 
 // Nodes of the previous release must compute the same state: they emit no such event, and do not know its type.
-func TestSubmittedEvent_doesNotExistBelowLevel11(t *testing.T) {
+func TestSubmittedEvent_doesNotExistBeforeV0_19(t *testing.T) {
 	l := onboarding{newLedger(t)}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.createAcme()
 	l.mustApply("acme", l.draft())
 	l.submit()
@@ -398,7 +399,7 @@ func TestSubmittedEvent_doesNotExistBelowLevel11(t *testing.T) {
 		Name: "App", URL: "https://app.example", Types: []string{"connection_request."},
 	}}
 	l.mustReject("acme", put, directory.KindInvalid)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level11})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.mustApply("acme", put)
 }
 

@@ -11,7 +11,7 @@ import (
 	"domicile/fsm/state"
 )
 
-func TestChecksum_startsAtLevel9(t *testing.T) {
+func TestChecksum_startsWithV0_19(t *testing.T) {
 	l := newLedger(t)
 	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	seen := map[state.Checksum]bool{l.fsm.View().Checksum(): true}
@@ -19,7 +19,7 @@ func TestChecksum_startsAtLevel9(t *testing.T) {
 		t.Error("a ledger at level 8 has a checksum, which the release for that level cannot read")
 	}
 	for range 2 {
-		l.mustApply("", &command.RaiseLevel{Level: command.Level9})
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 		if sum := l.fsm.View().Checksum(); seen[sum] {
 			t.Errorf("an entry did not change the checksum %x", sum)
 		}
@@ -36,13 +36,13 @@ func TestChecksum_startsAtLevel9(t *testing.T) {
 	}
 }
 
-func TestEmptyEntry_isIgnoredFromLevel9(t *testing.T) {
+func TestEmptyEntry_isIgnoredFromV0_19(t *testing.T) {
 	marker := &raft.Log{Index: 100, Type: raft.LogCommand}
 	if applied := New(testIdentity, func(error) {}).Apply(marker).(ApplyResult); applied.Err == nil {
 		t.Error("a ledger at level 1 accepted an empty entry")
 	}
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	before := l.fsm.View().Digest()
 	if applied := l.fsm.Apply(marker).(ApplyResult); applied.Err != nil || l.fsm.View().Digest() != before {
 		t.Errorf("the marker changed the ledger, or failed: %v", applied.Err)

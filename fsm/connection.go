@@ -112,7 +112,7 @@ func checkConnectionDomains(tx *txn, o *state.Organization, next *directory.Conn
 		other, taken := o.ConnectionByListedDomain(domain)
 		switch {
 		case !taken || other.ID == next.ID:
-		case tx.state.Level() >= command.Level6:
+		case tx.state.Level() >= levels.V0_11:
 			return directory.Errorf(directory.KindConflict, "domains",
 				"domain %q is already used by another connection", domain)
 		default:

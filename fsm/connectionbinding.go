@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/state"
@@ -17,7 +16,7 @@ import (
 // noteChangeOnRequest tells a connection's waiting request about a change. The old connection is nil if the connection is
 // new, and the next one is nil if it was deleted. The request keeps its version, because nobody has edited it.
 func (tx *txn) noteChangeOnRequest(o *state.Organization, id directory.ConnectionID, old, next *directory.Connection) {
-	if tx.state.Level() < command.Level15 {
+	if tx.state.Level() < levels.V0_41 {
 		return
 	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {
@@ -35,7 +34,7 @@ func (tx *txn) noteChangeOnRequest(o *state.Organization, id directory.Connectio
 // noteChangedDomains records which connections serve an organization's new domains. If a domain was removed, the test of a
 // switch must be repeated, because users may have been matched by an address in that domain.
 func (tx *txn) noteChangedDomains(old, next *directory.Organization) {
-	if tx.state.Level() < command.Level15 {
+	if tx.state.Level() < levels.V0_41 {
 		return
 	}
 	o, _ := tx.state.WritableOrganization(next.ID)
@@ -54,26 +53,13 @@ func (tx *txn) noteChangedDomains(old, next *directory.Organization) {
 	}
 }
 
-// bindAllEarlierRequests runs bindEarlierRequests for every organization, when the ledger reaches level 15.
-func (tx *txn) bindAllEarlierRequests() {
-	for _, existing := range slices.Collect(tx.state.Organizations()) {
-		if slices.ContainsFunc(slices.Collect(existing.ConnectionRequests()), isWaitingSinceEarlierLevel) {
-			o, _ := tx.state.WritableOrganization(existing.Record().ID)
-			tx.bindEarlierRequests(o)
-		}
-	}
-}
-
 func isWaitingSinceEarlierLevel(request *directory.ConnectionRequest) bool {
 	return request.State.IsEditable() && !request.ListsFields()
 }
 
-// bindEarlierRequests notes on waiting requests what happened to their connections below level 15. Only the requests and the
+// bindEarlierRequests notes on waiting requests what happened to their connections before v0.41. Only the requests and the
 // audit log know about that. A request stays valid unless they show a change.
 func (tx *txn) bindEarlierRequests(o *state.Organization) {
-	if tx.state.Level() < command.Level15 {
-		return
-	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {
 		if !isWaitingSinceEarlierLevel(request) {
 			continue
@@ -122,7 +108,7 @@ func findChangesSinceSaved(o *state.Organization, request *directory.ConnectionR
 			disabled = disabled || ok && other.Connection == request.Connection
 		case row.Subject != string(request.Connection):
 		case row.Event == "connection.deleted":
-			replaced["issuer"] = "" // rows from below level 6 list no changes
+			replaced["issuer"] = "" // rows from before v0.11 list no changes
 			fallthrough
 		case row.Event == "connection.changed":
 			for _, change := range row.Changes {

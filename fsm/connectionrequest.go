@@ -17,8 +17,8 @@ func putConnectionRequest(tx *txn, o *state.Organization, p *command.PutConnecti
 		return command.Result{}, refusal
 	}
 	org := *o.Record()
-	if tx.state.Level() < command.Level6 {
-		org = directory.Organization{} // below level 6, ignore the organization's existing domains
+	if tx.state.Level() < levels.V0_11 {
+		org = directory.Organization{} // before v0.11, ignore the organization's existing domains
 	}
 	if refusal := asRefusal(p.ConnectionRequestChoices.ValidateBreakGlass(&org)); refusal != nil {
 		return command.Result{}, refusal
@@ -141,7 +141,7 @@ func transitionConnectionRequest(
 			tx.approveRequestedDirectorySync(o, &next)
 		}
 	case directory.ConnectionRequestSubmitted:
-		if tx.state.Level() >= command.Level11 {
+		if tx.state.Level() >= levels.V0_19 {
 			active, _ := o.Connection(next.Connection)
 			resolved := next
 			resolved.ConnectionRequestChoices = next.MergeWith(directory.CurrentChoices(active, o.Record()))
@@ -155,7 +155,7 @@ func transitionConnectionRequest(
 		Kind: directory.MessageConnectionRequest, Subject: string(r.ID), Detail: next.State.String(),
 	})
 	event := "request." + r.To.String()
-	if next.State != r.To && tx.state.Level() >= command.Level21 {
+	if next.State != r.To && tx.state.Level() >= levels.V0_41 {
 		event = "request.applied" // The connection has the new settings, but was neither enabled nor disabled.
 	}
 	tx.audit(event, string(r.ID), r.Note)
@@ -198,7 +198,7 @@ func activateConnectionRequest(tx *txn, o *state.Organization, request *director
 		return refusal
 	}
 	choices := request.ConnectionRequestChoices
-	if tx.state.Level() >= command.Level6 {
+	if tx.state.Level() >= levels.V0_11 {
 		choices = choices.MergeWith(directory.CurrentChoices(old, o.Record()))
 	}
 	next := choices.ToConnection()

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -383,7 +384,7 @@ func TestUpdateOrganization_endsSessionsForRemovedEmails(t *testing.T) {
 }
 
 func TestStepConnectionRequest_auditsThatTheConnectionStaysDisabled(t *testing.T) {
-	for level, event := range map[uint64]string{command.Level20: "request.active", command.Level21: "request.applied"} {
+	for level, event := range map[uint64]string{levels.V0_19: "request.active", levels.V0_41: "request.applied"} {
 		l := newLedger(t).withAcme(0)
 		l.mustApply("", &command.RaiseLevel{Level: level})
 		l.putActiveRequest(newPutConnectionRequestCommand("first", "new"))
@@ -392,6 +393,9 @@ func TestStepConnectionRequest_auditsThatTheConnectionStaysDisabled(t *testing.T
 		l.advanceConnectionRequest("second",
 			directory.ConnectionRequestSubmitted, directory.ConnectionRequestApproved, directory.ConnectionRequestActive)
 		assertList(t, "audit of the activation", l.auditLines()[:1], event+" second note")
+		if level < levels.V0_41 {
+			continue // The activation has enabled the connection.
+		}
 		l.advanceConnectionRequest("second", directory.ConnectionRequestActive)
 		assertList(t, "audit of enabling", l.auditLines()[:1], "request.active second note")
 	}

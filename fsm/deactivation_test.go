@@ -5,12 +5,13 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // Erasing a user must not hide another user's failed deactivation from the sync log, even if the failed request
 // mentions the erased user, for example as the manager.
 func TestErasure_keepsFailedDeactivationsOfOtherUsers(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	l.mustApply("acme", &command.CreateUser{
 		ID: "manager", Source: directory.SourceSCIM, UserFields: personFields("marker@acme.example", "", "Marker"),
 	})

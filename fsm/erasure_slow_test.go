@@ -7,10 +7,11 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestErasure_leavesNoPersonalDataBeyondDeletedUserLimit(t *testing.T) {
-	checkErasure(t, command.Level10, func(l *ledger) {
+	checkErasure(t, levels.V0_19, func(l *ledger) {
 		l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann"}, "")
 		for from := 2; from < directory.MaxDeletedUsers+2; from += 100 {
 			var batch []command.Command

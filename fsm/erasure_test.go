@@ -149,7 +149,7 @@ func TestErasure_leavesNoPersonalData(t *testing.T) {
 			l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 		},
 	} {
-		for _, level := range []uint64{command.Level10, levels.Max} {
+		for _, level := range []uint64{levels.V0_19, levels.Max} {
 			t.Run(fmt.Sprint(name, " at level ", level), func(t *testing.T) { checkErasure(t, level, erase) })
 		}
 	}
@@ -198,7 +198,7 @@ func (l *ledger) auditHashes() (hashes []directory.Hash) {
 }
 
 func TestErasure_redactsRowsLoggedLater(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	l.seedPersonalData()
 	before := l.now
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
@@ -222,7 +222,7 @@ func TestErasure_redactsRowsLoggedLater(t *testing.T) {
 func TestErasure_ignoresNewUserWithSameEmail(t *testing.T) {
 	const address = "shared@acme.example"
 	for _, deleted := range []bool{false, true} {
-		l := newLedgerAt(t, command.Level10)
+		l := newLedgerAt(t, levels.V0_19)
 		l.applyAsSCIMRequest(&command.CreateUser{
 			ID: "ann", Source: directory.SourceSCIM, UserFields: personFields(address, "marker-id", "Marker"),
 		}, "")
@@ -297,7 +297,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 		},
 	} {
 		for _, late := range []bool{false, true} {
-			l := newLedgerAt(t, command.Level10)
+			l := newLedgerAt(t, levels.V0_19)
 			l.seedPersonalData()
 			c.row.At, c.row.Request = l.now, "wanted"
 			if !late {
@@ -322,7 +322,7 @@ func TestErasure_keepsFailureReasonsOfOtherUsers(t *testing.T) {
 
 func TestErasure_ignoresOtherUsersWithSameName(t *testing.T) {
 	const name, reason = "John Smith", "title must be a string"
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	for _, id := range []directory.ResourceID{"first", "second"} {
 		l.applyAsSCIMRequest(&command.CreateUser{
 			ID: id, Source: directory.SourceSCIM, UserFields: personFields(string(id)+"@acme.example", "", name),
@@ -343,7 +343,7 @@ func TestErasure_ignoresOtherUsersWithSameName(t *testing.T) {
 }
 
 func TestErasure_findsARequestByAUserNameThatIsAColleaguesAlias(t *testing.T) {
-	l := newLedgerAt(t, command.Level15)
+	l := newLedgerAt(t, levels.V0_41)
 	colleague := personFields("bob@acme.example", "", "Bob")
 	colleague.Emails = append(colleague.Emails, "dan@acme.example")
 	l.mustApply("acme", &command.CreateUser{ID: "bob", Source: directory.SourceSCIM, UserFields: colleague})
@@ -361,7 +361,7 @@ func TestErasure_findsARequestByAUserNameThatIsAColleaguesAlias(t *testing.T) {
 // The result of an erasure must not depend on when the sync log index was built. Nodes build it at different times: a
 // restart rebuilds it, and dry runs and rolled-back commands index only a copy of the log.
 func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
 	l.seedPersonalData()
 	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{"ann"}, To: directory.SourceInvited})
@@ -394,7 +394,7 @@ func TestErasure_doesNotDependOnSyncLogIndex(t *testing.T) {
 }
 
 func TestErasure_coversExpiredInvitations(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	invite := func(id directory.ResourceID, address string) {
 		l.mustApply("acme", &command.CreateUser{
 			ID: id, Source: directory.SourceInvited, UserFields: personFields(address, "", address),
@@ -422,7 +422,7 @@ func TestErasure_coversExpiredInvitations(t *testing.T) {
 
 func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
 	const address = "marker@acme.example"
-	for level, wantRows := range map[uint64]int{command.Level13: 1, levels.V0_19: 0} {
+	for level, wantRows := range map[uint64]int{levels.V0_11: 1, levels.V0_19: 0} {
 		l := newLedgerAt(t, level)
 		before := l.now
 		l.logRefusal(address, before)
@@ -456,7 +456,7 @@ func TestErasure_keepsExpiredInvitationOutOfLateAndRestoredLogs(t *testing.T) {
 
 func TestErasure_clearsTheAddressInALateOrRestoredRowAboutAnotherUser(t *testing.T) {
 	const address = "marker@acme.example"
-	l := newLedgerAt(t, command.Level15)
+	l := newLedgerAt(t, levels.V0_41)
 	refusal := &command.RecordRefusals{
 		Rows: []directory.SignIn{{At: l.now, Method: directory.SignInProvider, Reason: "foreign_user", User: userID(0), Email: address}},
 	}
@@ -476,7 +476,7 @@ func TestErasure_clearsTheAddressInALateOrRestoredRowAboutAnotherUser(t *testing
 }
 
 func TestErasure_findsAnExternalIDInALateRequest(t *testing.T) {
-	l := newLedgerAt(t, command.Level15)
+	l := newLedgerAt(t, levels.V0_41)
 	fields := personFields("ann@acme.example", "marker-id", "Ann")
 	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: fields})
 	before := l.now
@@ -488,7 +488,7 @@ func TestErasure_findsAnExternalIDInALateRequest(t *testing.T) {
 }
 
 func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
-	l := newLedgerAt(t, command.Level9)
+	l := newLedgerAt(t, levels.V0_11)
 	l.mustApply("acme", &command.CreateUser{
 		ID: "ann", Source: directory.SourceInvited, UserFields: personFields("marker1@acme.example", "", "Marker"),
 	})
@@ -497,7 +497,7 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 		l.applyAsSCIMRequest(&command.ReplaceUser{ID: "ann", UserFields: personFields(address, "", "Marker")}, "")
 		l.logRefusal(directory.Fold(address), l.now)
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.applyAsSCIMRequest(&command.DeleteUser{ID: "ann", Erase: true}, "")
 	if found := l.findPersonalDataMarkers(); len(found) > 0 {
 		t.Errorf("the snapshot has %q", found)
@@ -506,13 +506,13 @@ func TestErasure_findsEmailsStoredBeforeUpgrade(t *testing.T) {
 
 // An upgrade must preserve stored data, so it does not remove rows that an earlier erasure left behind.
 func TestUpgrade_doesNotRepeatErasure(t *testing.T) {
-	l := newLedgerAt(t, command.Level9)
+	l := newLedgerAt(t, levels.V0_11)
 	l.applyAsSCIMRequest(&command.CreateUser{
 		ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("marker1@acme.example", "marker", "Marker"),
 	}, "")
 	l.applyWithNote(&command.DeleteUser{ID: "ann", Erase: true}, directory.SyncNote{Method: directory.SyncErase})
 	before := slices.Collect(l.organization("acme").SyncLog())
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	if after := slices.Collect(l.organization("acme").SyncLog()); len(l.findPersonalDataMarkers()) == 0 ||
 		!reflect.DeepEqual(before, after) {
 		t.Error("the upgrade has changed the sync log")
@@ -522,11 +522,11 @@ func TestUpgrade_doesNotRepeatErasure(t *testing.T) {
 	}
 }
 
-// Before level 10, erasing a person in a test copy also marked their ID as erased in the original organization. At
-// level 10, the person must no longer count as erased there.
+// Before v0.19, erasing a person in a test copy also marked their ID as erased in the original organization. After
+// the upgrade, the person must no longer count as erased there.
 func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.Level10} {
-		l := newLedgerAt(t, command.Level9)
+	for _, level := range []uint64{levels.V0_11, levels.V0_19} {
+		l := newLedgerAt(t, levels.V0_11)
 		var archive bytes.Buffer
 		if err := l.fsm.View().WriteArchive(&archive, l.organization("acme"), state.ForSameHost); err != nil {
 			t.Fatal(err)
@@ -537,7 +537,7 @@ func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
 		part := directory.PartIDOf(archive.Bytes())
 		l.mustApply("acme", &command.StagePart{ID: part, Content: archive.String()})
 		l.mustApply("acme", &command.Arrive{Reason: directory.ArrivalMoved, Parts: []directory.PartID{part}})
-		l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 		if l.fsm.View().IsErased("acme", userID(0)) {
 			t.Errorf("arrived at level %d: the real person counts as erased", level)
 		}
@@ -546,7 +546,7 @@ func TestLegacyTestCopy_erasureLeavesOriginalIntact(t *testing.T) {
 
 // The sync log index stays correct when rows expire or their stored documents are dropped.
 func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	for round := range 3 {
 		for i := range 40 {
 			l.logFailures(directory.SyncRow{
@@ -565,7 +565,7 @@ func TestErasure_worksAfterSyncLogRowsExpire(t *testing.T) {
 }
 
 func TestFormerNames_dropsOldestAtLimit(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	for i := range directory.MaxFormerNames + 2 {
 		next := testUserFields(0, true)
 		next.Emails = []string{fmt.Sprintf("former-%d@acme.example", i)}
@@ -581,7 +581,7 @@ func TestFormerNames_dropsOldestAtLimit(t *testing.T) {
 }
 
 func TestRetry_redactsValuesInCachedError(t *testing.T) {
-	l := newLedgerAt(t, command.Level10)
+	l := newLedgerAt(t, levels.V0_19)
 	c := l.newCommand("acme", &command.CreateUser{
 		ID: "twin", Source: directory.SourceSCIM, UserFields: testUserFields(0, true),
 	})

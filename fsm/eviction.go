@@ -3,28 +3,14 @@ package fsm
 import (
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 )
 
-// storeFactsFromAuditLogs runs storeFactsFromAuditLog for every organization, when the ledger reaches level 16.
-func (tx *txn) storeFactsFromAuditLogs() {
-	for _, existing := range slices.Collect(tx.state.Organizations()) {
-		if existing.IsTestCopy() || slices.ContainsFunc(slices.Collect(existing.ConnectionRequests()), isWaitingSinceEarlierLevel) {
-			o, _ := tx.state.WritableOrganization(existing.Record().ID)
-			tx.storeFactsFromAuditLog(o, false)
-		}
-	}
-}
-
 // storeFactsFromAuditLog stores what earlier levels kept only in an organization's audit log, before the log evicts it. A waiting
 // request whose rows are gone already becomes outdated, because its connection may have been replaced or disabled.
-func (tx *txn) storeFactsFromAuditLog(o *state.Organization, isNewCopy bool) {
-	if tx.state.Level() < command.Level16 {
-		return
-	}
-	if isNewCopy || o.IsTestCopy() {
+func (tx *txn) storeFactsFromAuditLog(o *state.Organization) {
+	if o.IsTestCopy() {
 		o.MarkTestCopy()
 	}
 	for _, request := range slices.Collect(o.ConnectionRequests()) {

@@ -17,7 +17,7 @@ func TestRaiseLevel_outdatesAnEarlierRequestWhoseAuditRowsWereEvicted(t *testing
 		version = l.mustApply("acme", &command.PutBrand{ExpectVersion: version, BrandFields: directory.BrandFields{Name: fmt.Sprint(i)}}).Version
 	}
 	l.mustApply("acme", newPutConnectionRequestCommand("logged", "second"))
-	l.mustApply("", &command.RaiseLevel{Level: command.Level16})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	for id, want := range map[directory.ConnectionRequestID]bool{"evicted": true, "logged": false} {
 		if request, _ := l.organization("acme").ConnectionRequest(id); request.Outdated != want {
 			t.Errorf("request %s: outdated is %t", id, request.Outdated)

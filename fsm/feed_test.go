@@ -224,7 +224,7 @@ func TestFeed_reproducesState(t *testing.T) {
 
 func TestFeed_handlesMappingChangeAfterGroupDeletion(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.withAcme(2)
 	l.applyAsProvider(createStaffGroupCommand("staff", 2))
 	l.applyAsProvider(&command.DeleteGroup{ID: "staff"})

@@ -11,7 +11,7 @@ import (
 
 func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	founded := l.fsm.View().BootstrappedAt()
 	if founded != l.now {
 		t.Errorf("a new ledger was founded at %d, want %d", founded, l.now)
@@ -31,10 +31,10 @@ func TestBootstrapTime_isSetOnlyForNewLedgers(t *testing.T) {
 		t.Errorf("the restored ledger was founded at %d, want %d", got, founded)
 	}
 
-	for level := uint64(levels.V0_2); level < command.Level9; level++ {
+	for _, level := range []uint64{levels.V0_2, levels.V0_5, levels.V0_11} {
 		upgraded := newLedger(t)
 		upgraded.mustApply("", &command.RaiseLevel{Level: level})
-		upgraded.mustApply("", &command.RaiseLevel{Level: command.Level9})
+		upgraded.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 		if got := upgraded.fsm.View().BootstrappedAt(); got != 0 {
 			t.Errorf("a ledger that was upgraded from level %d was founded at %d, want 0", level, got)
 		}

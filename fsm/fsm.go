@@ -133,7 +133,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			err = fmt.Errorf("panic while applying the entry: %v", r)
 		}
 	}()
-	if len(data) == 0 && f.state.Level() >= command.Level9 {
+	if len(data) == 0 && f.state.Level() >= levels.V0_19 {
 		return nil, nil // An empty entry marks an index at which nodes compare their state.
 	}
 	entry, err := command.DecodeEntry(data)
@@ -152,7 +152,7 @@ func (f *FSM) applyEntry(data []byte) (results []command.Result, err error) {
 			return nil, err
 		}
 	}
-	if f.state.Level() >= command.Level9 {
+	if f.state.Level() >= levels.V0_19 {
 		f.state.AddToChecksum(data)
 	}
 	return results, nil

@@ -131,7 +131,7 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 	}
 }
 
-// Before level 17, each node cuts its segments in other places. That must never show in a digest. The golden digest also freezes the
+// Before v0.41, each node cuts its segments in other places. That must never show in a digest. The golden digest also freezes the
 // formats and keys of all logs.
 func TestFullLogs_areEqualOnUpgradedAndLoadedNodes(t *testing.T) {
 	t.Parallel()
@@ -140,7 +140,7 @@ func TestFullLogs_areEqualOnUpgradedAndLoadedNodes(t *testing.T) {
 	for i := range 320 {
 		if i == 190 {
 			loaded = cloneViaSnapshot(t, l.fsm)
-			raise := l.encodeEntry(l.newCommand("", &command.RaiseLevel{Level: command.Level17}))
+			raise := l.encodeEntry(l.newCommand("", &command.RaiseLevel{Level: levels.V0_41}))
 			apply(t, l.fsm, l.index, raise)
 			apply(t, loaded, l.index, raise)
 		}
@@ -154,7 +154,7 @@ func TestFullLogs_areEqualOnUpgradedAndLoadedNodes(t *testing.T) {
 			loaded = cloneViaSnapshot(t, loaded)
 		}
 	}
-	const path = "testdata/full_logs_17.digests"
+	const path = "testdata/full_logs_24.digests"
 	got := fmt.Appendf(nil, "%x\n", loaded.View().Digest())
 	if want, err := os.ReadFile(path); err != nil || string(got) != string(want) {
 		t.Errorf("the digest differs from %s (%v): %s", path, err, got)

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strconv"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -32,7 +31,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 	// A leaver must stay out after a rename at Google, and after their user is gone. Later removals have been recorded as they happened.
 	if state.GoogleAccounts.Count(o) == 0 {
 		for user := range o.AllUsers() {
-			if !user.IsActiveAtSource() && tx.state.Level() >= command.Level21 {
+			if !user.IsActiveAtSource() {
 				tx.state.ExcludeFromGoogleSync(o, user)
 			}
 		}
@@ -111,11 +110,7 @@ func requestGoogleRun(tx *txn, o *state.Organization, r *command.RequestGoogleRu
 			account.Managed, account.Excluded = true, false
 			state.GoogleAccounts.Put(o, &account)
 		}
-		accounts := 1
-		if tx.state.Level() < command.Level22 {
-			accounts = len(r.Readmit) // Earlier levels take each key for an account.
-		}
-		tx.audit("google.readmitted", "", strconv.Itoa(accounts))
+		tx.audit("google.readmitted", "", "1")
 	default: // The run in progress may finish.
 		next.Requests++
 		state.GoogleSyncs.Put(o, next)

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -184,23 +185,23 @@ func (tx *txn) recordFormerGroup(o *state.Organization, group *directory.Group, 
 	for _, member := range members {
 		tx.state.DropStaleOverrides(o, member)
 	}
-	if group.Source == directory.SourceSCIM && tx.state.Level() >= command.Level4 {
+	if group.Source == directory.SourceSCIM && tx.state.Level() >= levels.V0_5 {
 		former := directory.FormerGroup{Group: *group, Deleted: tx.now, InUse: o.HasRestoredMembers(group.Number)}
 		former.Group.Attributes = ""
 		former.Group.Modified = 0
 		former.Group.Version = 0
 		o.PutFormerGroup(&former, tx.now, func(old *directory.FormerGroup) bool {
 			// Keep a deleted group as long as the group mappings need to display its name.
-			return tx.state.Level() >= command.Level6 && old.Successor == 0 &&
+			return tx.state.Level() >= levels.V0_11 && old.Successor == 0 &&
 				o.Rules().Settings().ReferencesGroup(old.Group.Origin())
 		})
 	}
 }
 
-// membershipStartTime returns the start time of a new membership in Unix seconds, or 0 below level 4. The time appears in
+// membershipStartTime returns the start time of a new membership in Unix seconds, or 0 before v0.5. The time appears in
 // explanations of a user's access.
 func (tx *txn) membershipStartTime() uint32 {
-	if tx.state.Level() < command.Level4 {
+	if tx.state.Level() < levels.V0_5 {
 		return 0
 	}
 	return uint32(tx.now / 1_000_000) // a uint32 holds Unix seconds until the year 2106
@@ -264,11 +265,11 @@ func resolveMemberNumbers(o *state.Organization, ids []directory.ResourceID) ([]
 	return slices.Compact(numbers), nil
 }
 
-// checkGroupNameAvailable rejects a display name that another group already uses. From level 3 on, two groups may share
+// checkGroupNameAvailable rejects a display name that another group already uses. From v0.5 on, two groups may share
 // a name if they have different externalId values.
 func checkGroupNameAvailable(tx *txn, o *state.Organization, f *command.GroupFields, id directory.ResourceID) *directory.Error {
 	for holder := range o.SCIMGroupsByName(f.DisplayNameKey) {
-		if holder.ID == id || tx.state.Level() >= command.Level3 && holder.HasDifferentExternalID(f.ExternalID) {
+		if holder.ID == id || tx.state.Level() >= levels.V0_5 && holder.HasDifferentExternalID(f.ExternalID) {
 			continue
 		}
 		return directory.Errorf(directory.KindConflict, "displayName", "displayName %q is already used by group %s",

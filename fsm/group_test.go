@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/levels"
 )
 
-// From level 3 on, groups may share a name if their externalId values differ. Below level 3, a duplicate name must be
+// From v0.5 on, groups may share a name if their externalId values differ. Before v0.5, a duplicate name must be
 // rejected, to match the behavior of nodes that run an older release.
 func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 	l := newLedger(t).withAcme(0)
@@ -26,7 +26,7 @@ func TestGroups_mayShareNameIfExternalIDsDiffer(t *testing.T) {
 	l.mustApply("acme", create("a", "1"))
 	l.mustApply("", &command.RaiseLevel{Level: levels.V0_2})
 	l.mustReject("acme", create("b", "2"), directory.KindConflict)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level3})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("acme", create("b", "2"))
 	l.mustReject("acme", create("c", "2"), directory.KindConflict)
 	l.mustReject("acme", create("c", ""), directory.KindConflict)

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // sortedTeamNames returns the names of a user's teams in sorted order.
@@ -24,7 +25,7 @@ func (l *ledger) sortedTeamNames(id directory.ResourceID) []string {
 	return names
 }
 
-// When the ledger reaches level 4, users who were already converted to manual management keep the access that they had
+// When the ledger reaches level 5, users who were already converted to manual management keep the access that they had
 // from groups. The same applies to deleted users who are restored later.
 func TestRaiseLevel_convertedUsersKeepTheirTeams(t *testing.T) {
 	l := newLedger(t).withAcme(3)
@@ -36,7 +37,7 @@ func TestRaiseLevel_convertedUsersKeepTheirTeams(t *testing.T) {
 	}
 	l.mustApply("acme", &command.ConvertUsers{IDs: userIDs(1, 3), To: directory.SourceInvited})
 	l.mustApply("acme", &command.DeleteUser{ID: userID(2)})
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustApply("acme", &command.RestoreUser{ID: userID(2)})
 	l.fsm = cloneViaSnapshot(t, l.fsm)
 	for i := range 3 {

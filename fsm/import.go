@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -141,7 +142,7 @@ func putAccountLink(tx *txn, o *state.Organization, p *command.PutLink) (command
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", p.User)
 	}
 	link := directory.Link{Connection: p.Connection, Issuer: connection.Issuer, Subject: p.Subject, User: p.User, Unverified: p.Unverified}
-	if tx.state.Level() >= command.Level15 {
+	if tx.state.Level() >= levels.V0_41 {
 		link.Evidence = directory.EvidenceImport
 	}
 	if refusal := checkLinkable(o, &link); refusal != nil || !tx.createLink(o, link) {

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -14,13 +15,13 @@ import (
 // who never signed in. An invited user can replace a deactivated provisioned user with the same name or primary address,
 // but only with an owner's confirmation.
 func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) ([]*directory.User, *directory.Error) {
-	if tx.state.Level() < command.Level4 {
+	if tx.state.Level() < levels.V0_5 {
 		return nil, nil
 	}
 	switch c.Source {
 	case directory.SourceSCIM:
 		addresses := c.Emails
-		if tx.state.Level() >= command.Level15 {
+		if tx.state.Level() >= levels.V0_41 {
 			// An alias may be a shared mailbox, or the forwarded address of someone else.
 			addresses = addresses[:min(len(addresses), 1)]
 		}
@@ -33,7 +34,7 @@ func (tx *txn) findReplacedUsers(o *state.Organization, c *command.CreateUser) (
 				"the identity provider recently %s this user, so an owner must send and confirm the new invitation",
 				cmp.Or(action, "deactivated"))
 		}
-		if !replaces && c.Confirmed && tx.state.Level() >= command.Level21 {
+		if !replaces && c.Confirmed && tx.state.Level() >= levels.V0_41 {
 			holder, replaces = findLeaverByAddress(o, c.UserNameKey)
 		}
 		if replaces {
@@ -133,7 +134,7 @@ func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory
 
 // createInvitation stores a new user's invitation. It does nothing unless the user was invited.
 func (tx *txn) createInvitation(o *state.Organization, user *directory.User, p *command.Invitation) {
-	if user.Source != directory.SourceInvited || tx.state.Level() < command.Level4 {
+	if user.Source != directory.SourceInvited || tx.state.Level() < levels.V0_5 {
 		return
 	}
 	state.Invitations.Put(o, &directory.Invitation{

@@ -7,15 +7,16 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
 const minute = directory.Time(60_000_000)
 
-// newInvitationLedger returns a ledger at level 4. Its organization has two teams and the domain acme.example.
+// newInvitationLedger returns a ledger at level 5. Its organization has two teams and the domain acme.example.
 func newInvitationLedger(t *testing.T) *ledger {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	for _, team := range []directory.TeamID{"payments", "support"} {
 		l.mustApply("acme", &command.PutTeam{
 			ID: team, TeamFields: directory.TeamFields{Name: string(team)}, NameKey: string(team),
@@ -346,16 +347,16 @@ func TestInvitations_requireConfirmationAfterDeprovisioning(t *testing.T) {
 	}
 }
 
-// Users who were invited before the ledger reached level 4 have no invitation record. They are therefore never replaced
+// Users who were invited before the ledger reached level 5 have no invitation record. They are therefore never replaced
 // by provisioned users, and their user names remain taken.
-func TestInvitations_doNotExistBelowLevel4(t *testing.T) {
+func TestInvitations_doNotExistBeforeV0_5(t *testing.T) {
 	l := newLedger(t).withAcme(0)
 	l.mustApply("acme", createUserWithEmailCommand("ada", directory.SourceInvited, "ada@acme.example"))
 	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 	if l.hasPendingInvitation("ada") {
-		t.Error("an invitation exists below level 4")
+		t.Error("an invitation exists below level 5")
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.mustReject("acme", createUserWithEmailCommand("new", directory.SourceSCIM, "ada@acme.example"), directory.KindConflict)
 }
 
@@ -366,10 +367,10 @@ func TestInvitation_replacesTheNewestLeaverWithThePrimaryAddress(t *testing.T) {
 		confirmed, shared bool
 		replaced          []string
 	}{
-		"confirmed":                  {command.Level21, true, false, []string{"second"}},
-		"not confirmed":              {command.Level21, false, false, nil},
-		"shared with an active user": {command.Level21, true, true, nil},
-		"below level 21":             {command.Level20, true, false, nil},
+		"confirmed":                  {levels.V0_41, true, false, []string{"second"}},
+		"not confirmed":              {levels.V0_41, false, false, nil},
+		"shared with an active user": {levels.V0_41, true, true, nil},
+		"before v0.41":               {levels.V0_19, true, false, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newInvitationLedger(t)

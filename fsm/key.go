@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -27,7 +28,7 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	}
 	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
 	// key.
-	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= command.Level10 {
+	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= levels.V0_19 {
 		if _, exists := tx.state.KeyByActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
 				"the API key used for this request has been revoked")
@@ -106,7 +107,7 @@ func touchKey(tx *txn, use *command.TokenUse) bool {
 }
 
 // recordKeyCreators stores each existing API key's chain of creators in the key's own record, so that the chain
-// survives the deletion of an intermediate key. It runs when the ledger reaches level 10.
+// survives the deletion of an intermediate key.
 func (tx *txn) recordKeyCreators() {
 	for _, key := range slices.Collect(tx.state.AllKeys()) {
 		next := *key
@@ -118,7 +119,7 @@ func (tx *txn) recordKeyCreators() {
 // auditKeyCreator adds the API key's original creator to the audit row. It does nothing if the command was not sent
 // with an API key.
 func (tx *txn) auditKeyCreator() {
-	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= command.Level10 {
+	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= levels.V0_19 {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{
 			Field: "key_created_by", New: tx.state.CreatorsOf(key)[0],
 		})

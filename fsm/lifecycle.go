@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -79,7 +80,7 @@ func convertUsers(tx *txn, o *state.Organization, c *command.ConvertUsers) (comm
 	}
 	var subject string
 	var changes []directory.AuditChange
-	if tx.state.Level() >= command.Level12 {
+	if tx.state.Level() >= levels.V0_19 {
 		subject, changes = string(tx.subject.id), []directory.AuditChange{{Field: "source", New: "invited"}}
 		if c.To == directory.SourceSCIM {
 			changes[0].New = "scim"
@@ -126,7 +127,7 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		next.Source = to
 		next.Modified = tx.now
 		next.Version = tx.seq
-		if tx.state.Level() >= command.Level4 && user.Source == directory.SourceSCIM {
+		if tx.state.Level() >= levels.V0_5 && user.Source == directory.SourceSCIM {
 			tx.convertGroupAccessToGrants(o, user)
 			// Drop any memberships that an owner restored, because they have been converted to grants too.
 			o.RemoveMembershipsRestoredFrom(0, user.Number)

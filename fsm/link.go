@@ -62,7 +62,7 @@ func (tx *txn) checkSignInLink(
 	_, linked := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject)
 	continued, continues := o.Link(cmd.Connection, cmd.Issuer, update.Continues)
 	isNewAccount := !linked && !continues
-	takesUserOfOtherConnection := tx.state.Level() >= command.Level15 && isNewAccount && o.BelongsToOtherConnection(user, connection)
+	takesUserOfOtherConnection := tx.state.Level() >= levels.V0_41 && isNewAccount && o.BelongsToOtherConnection(user, connection)
 	continuesLinkOfOtherUser := continues && continued.User != user.ID
 	if takesUserOfOtherConnection || continuesLinkOfOtherUser {
 		return directory.Errorf(directory.KindConflict, "subject", "the identity is already linked to another user")

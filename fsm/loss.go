@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -49,9 +49,9 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 	tx.recordProviderLoss(o, cause, group, users...)
 }
 
-// isFromProvider reports whether the identity provider sent the command. It always returns false below level 4.
+// isFromProvider reports whether the identity provider sent the command. It always returns false before v0.5.
 func (tx *txn) isFromProvider() bool {
-	return tx.state.Level() >= command.Level4 && directory.IsProviderActor(tx.actor)
+	return tx.state.Level() >= levels.V0_5 && directory.IsProviderActor(tx.actor)
 }
 
 // appendToLoss adds a step to the actor's ongoing loss record, and starts a new record if there is none. A step records
@@ -80,7 +80,7 @@ func (tx *txn) beginLossStep(o *state.Organization, step *directory.LossStep, us
 		loss = *open
 	}
 	loss.Last = tx.now
-	if tx.state.Level() >= command.Level6 {
+	if tx.state.Level() >= levels.V0_11 {
 		step.At, step.Actor, step.Request = tx.now, strings.Clone(tx.actor), strings.Clone(tx.request)
 		o.AddLossStep(&loss, step, users)
 	}

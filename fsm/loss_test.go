@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -18,10 +19,10 @@ func (l *ledger) applyAsProvider(p command.Payload) {
 	}
 }
 
-// newLossLedger returns a ledger at level 4 in which acme has n users, all in the group "staff".
+// newLossLedger returns a ledger at level 5 in which acme has n users, all in the group "staff".
 func newLossLedger(t *testing.T, n int) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.withAcme(n)
 	l.applyAsProvider(createStaffGroupCommand("staff", n))
 	return l

@@ -25,7 +25,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 	// A sign-in affects one user, so its losses would crowd out those that an owner may want to undo.
 	kind := p.Kind()
 	if kind == command.KindEndRestored || kind == command.KindOpenSession || len(reductions) == 0 ||
-		tx.state.Level() < command.Level6 {
+		tx.state.Level() < levels.V0_11 {
 		return
 	}
 	slices.Sort(tx.lost)

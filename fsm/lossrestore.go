@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -35,7 +36,7 @@ func restoreLoss(tx *txn, o *state.Organization, r *command.RestoreLoss) (comman
 	}
 	changed := false
 	for _, membership := range memberships {
-		if _, ok := o.FindGroupForRestore(membership); !ok && tx.state.Level() >= command.Level6 {
+		if _, ok := o.FindGroupForRestore(membership); !ok && tx.state.Level() >= levels.V0_11 {
 			continue // already restored by this loop, possibly through an equivalent group
 		}
 		changed = true

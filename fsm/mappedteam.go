@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -24,16 +24,15 @@ func withKeptTeams(o *state.Organization, mappings []directory.GroupTeam) []dire
 	return all
 }
 
-// validateMappedTeams rejects mappings to teams that do not exist or cannot be stored. From level 18 on, a mapping may refer to a
+// validateMappedTeams rejects mappings to teams that do not exist or cannot be stored. From v0.41 on, a mapping may refer to a
 // team that is derived from a group.
-func (tx *txn) validateMappedTeams(o *state.Organization, mappings []directory.GroupTeam, keepTeams bool) *directory.Error {
-	allowDerived := keepTeams || tx.state.Level() >= command.Level18 // A preview does not wait for the level.
+func (tx *txn) validateMappedTeams(o *state.Organization, mappings []directory.GroupTeam) *directory.Error {
 	unstored := make(map[directory.TeamID]bool)
 	for _, m := range mappings {
 		if _, stored := o.StoredTeam(m.Team); stored {
 			continue
 		}
-		if _, derived := teamSourceGroup(o, m.Team); !derived || !allowDerived {
+		if _, derived := teamSourceGroup(o, m.Team); !derived || tx.state.Level() < levels.V0_41 {
 			return directory.Errorf(directory.KindInvalid, "manual.teams", "manually created team %q not found", m.Team)
 		}
 		unstored[m.Team] = true
@@ -47,11 +46,11 @@ func (tx *txn) validateMappedTeams(o *state.Organization, mappings []directory.G
 
 // storeMappedTeams stores the derived teams that new mappings refer to, so that they outlast auto mode. It must be called
 // before those mappings are activated.
-func (tx *txn) storeMappedTeams(o *state.Organization, mappings []directory.GroupTeam, keepTeams bool) {
+func (tx *txn) storeMappedTeams(o *state.Organization, mappings []directory.GroupTeam) {
 	for _, m := range mappings {
 		tx.ensureTeamStored(o, m.Team)
 		// A record from an earlier time in manual mode may have another name than the one that applications see.
-		if group, derived := teamSourceGroup(o, m.Team); derived && (keepTeams || tx.state.Level() >= command.Level18) {
+		if group, derived := teamSourceGroup(o, m.Team); derived && tx.state.Level() >= levels.V0_41 {
 			tx.syncTeamName(o, group)
 		}
 	}
@@ -60,7 +59,7 @@ func (tx *txn) storeMappedTeams(o *state.Organization, mappings []directory.Grou
 // dropUnmappedTeamRecords deletes the records of derived teams that only the previous mappings needed. Otherwise, such a team would
 // outlast its group even after the switch to manual mode was undone.
 func (tx *txn) dropUnmappedTeamRecords(o *state.Organization, previous []directory.GroupTeam) {
-	if tx.state.Level() < command.Level18 {
+	if tx.state.Level() < levels.V0_41 {
 		return
 	}
 	mapped := make(map[directory.TeamID]bool)

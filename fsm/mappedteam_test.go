@@ -43,7 +43,7 @@ func (l *ledger) wantTeams(user int, want ...string) {
 }
 
 func TestKeepTeams_keepsRolesOverridesAndManualMembersOfFilteredTeams(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", createUserCommand(2))
 	l.mustApply("acme", newGroupCommand("eng-web", userID(0), userID(1)))
 	l.mustApply("acme", newGroupCommand("sales", userID(0)))
@@ -69,7 +69,7 @@ func TestKeepTeams_keepsRolesOverridesAndManualMembersOfFilteredTeams(t *testing
 }
 
 func TestKeepTeams_teamFollowsMembersButNotNameOfItsGroup(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", newGroupCommand("staff", userID(0)))
 	l.mustApply("acme", l.switchModeCommand(directory.AccessManual, true))
 	l.mustApply("acme", &command.UpdateGroup{
@@ -92,7 +92,7 @@ func TestKeepTeams_teamFollowsMembersButNotNameOfItsGroup(t *testing.T) {
 
 func TestKeepTeams_teamOutlastsRestoredAccess(t *testing.T) {
 	for _, keep := range []bool{true, false} {
-		l := newLedgerAt(t, command.Level18)
+		l := newLedgerAt(t, levels.V0_41)
 		l.mustApply("acme", newGroupCommand("staff", userID(0)))
 		loss := l.mustApply("acme", l.switchModeCommand(directory.AccessManual, keep)).Seq
 		if keep {
@@ -113,7 +113,7 @@ func TestKeepTeams_teamOutlastsRestoredAccess(t *testing.T) {
 }
 
 func TestKeepTeams_teamKeepsNameThatItLastHadInAutoMode(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", newGroupCommand("staff", userID(0)))
 	l.mustApply("acme", l.switchModeCommand(directory.AccessManual, true))
 	l.mustApply("acme", &command.UpdateGroup{ID: "staff", Fields: &newGroupCommand("crew").GroupFields, Mode: command.MembersDelta})
@@ -123,7 +123,7 @@ func TestKeepTeams_teamKeepsNameThatItLastHadInAutoMode(t *testing.T) {
 }
 
 func TestKeepTeams_canBeUndoneAndRedone(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", newGroupCommand("staff", userID(0)))
 	kept := l.mustApply("acme", l.switchModeCommand(directory.AccessManual, true))
 	settings := *l.organization("acme").Rules().Settings()
@@ -135,8 +135,8 @@ func TestKeepTeams_canBeUndoneAndRedone(t *testing.T) {
 	l.wantTeams(0, "staff member")
 }
 
-func TestPutAccess_rejectsMappingToDerivedTeamBelowLevel18(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+func TestPutAccess_rejectsMappingToDerivedTeamBeforeV0_41(t *testing.T) {
+	l := newLedgerAt(t, levels.V0_19)
 	l.mustApply("acme", newGroupCommand("staff"))
 	p := l.switchModeCommand(directory.AccessManual, false)
 	p.Settings.Manual.Teams = []directory.GroupTeam{{Group: "staff", Team: teamOfGroup("staff"), Role: directory.RoleMember}}
@@ -144,7 +144,7 @@ func TestPutAccess_rejectsMappingToDerivedTeamBelowLevel18(t *testing.T) {
 }
 
 func TestKeepTeams_respectsLimitsOnTeamsAndMappings(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", &command.PutTeam{ID: "own", TeamFields: directory.TeamFields{Name: "own"}, NameKey: "own"})
 	var groups []command.Command
 	for i := range directory.MaxTeams {

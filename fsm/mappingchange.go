@@ -40,7 +40,7 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 	p := *payload.(*command.PutAccess)
 	p.Convert = nil
 	source, ok := tx.state.Organization(tx.organizationID)
-	if !ok || tx.state.Level() < levels.V0_42 { // Below that level, the cause of one user's loss can depend on another's grant.
+	if !ok {
 		return nil
 	}
 	o, _ := tx.writableOrganization()
@@ -61,10 +61,10 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 // mappings with the same owner groups and default role make the same users owners.
 func (tx *txn) replaceMappings(o *state.Organization, p *command.PutAccess, next *directory.AccessSettings) {
 	previous := o.Rules().Settings().Manual.Teams
-	tx.storeMappedTeams(o, next.Manual.Teams, p.KeepTeams)
+	tx.storeMappedTeams(o, next.Manual.Teams)
 	effects, isPrepared := tx.findMappingEffects(o)
 	if !isPrepared {
-		if tx.state.Level() >= command.Level10 {
+		if tx.state.Level() >= levels.V0_19 {
 			o.SaveFormerGroupTeamsForFeed()
 		}
 		o.PutAccess(next)

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -40,7 +41,7 @@ func queueSecretExpiryReminder(tx *txn, o *state.Organization, s *command.Remind
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", s.Connection)
 	}
 	result := command.Result{Version: connection.Version, Created: connection.Created, Modified: connection.Modified}
-	if !connection.IsReminderDue(s.Stage, tx.now) || s.Stage == directory.RolloverReminder && tx.state.Level() < command.Level15 {
+	if !connection.IsReminderDue(s.Stage, tx.now) || s.Stage == directory.RolloverReminder && tx.state.Level() < levels.V0_41 {
 		// The reminder was already sent, or was meant for the previous secret.
 		return result, nil
 	}

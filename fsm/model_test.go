@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/test/tier"
 )
@@ -396,7 +397,7 @@ func (m *model) applyGroupCommand(o *modelOrg, payload command.Payload) command.
 
 func (m *model) checkGroupNameUnused(o *modelOrg, id directory.ResourceID, f *command.GroupFields) {
 	for _, other := range o.groups {
-		distinct := m.level >= command.Level3 && other.ExternalID != "" && f.ExternalID != "" &&
+		distinct := m.level >= levels.V0_5 && other.ExternalID != "" && f.ExternalID != "" &&
 			other.ExternalID != f.ExternalID
 		rejectIf(other.ID != id && other.DisplayNameKey == f.DisplayNameKey && !distinct, directory.KindConflict)
 	}

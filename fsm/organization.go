@@ -23,7 +23,7 @@ func createOrganization(tx *txn, o *command.CreateOrganization) (command.Result,
 	}
 	org := newOrganizationRecord(tx, &o.OrganizationFields, tx.now)
 	writeOrganization(tx, new(directory.Organization), org)
-	if created, _ := tx.writableOrganization(); tx.state.Level() >= command.Level11 {
+	if created, _ := tx.writableOrganization(); tx.state.Level() >= levels.V0_19 {
 		created.MarkNeverConnected()
 		tx.state.StartCountingActivity(created)
 		tx.state.CoverAllSignIns(created)
@@ -49,7 +49,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 	}
 	next := newOrganizationRecord(tx, &u.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
-	if next.SCIM != old.SCIM && tx.state.Level() >= command.Level4 {
+	if next.SCIM != old.SCIM && tx.state.Level() >= levels.V0_5 {
 		next.SCIMSince, next.SCIMNote = tx.now, ""
 		if old.SCIM == directory.SCIMRequested {
 			tx.notifyProvisioningState(next.SCIM)
@@ -85,7 +85,7 @@ func deleteOrganization(tx *txn, o *state.Organization, d *command.DeleteOrganiz
 	if refusal := tx.checkFreezeNotExpired(d); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if tx.state.Level() >= command.Level7 {
+	if tx.state.Level() >= levels.V0_11 {
 		tx.state.PutTombstone(o, tx.findRoster(o), d.Copy, d.Frozen)
 	}
 	tx.usePreparedPlaceholders(o)
@@ -141,7 +141,7 @@ func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
 		})
 	// Republish regardless of who currently receives the feed. An application may have copied the data with an API key
 	// or webhook that has since been replaced.
-	withheldChanged := tx.state.Level() >= command.Level10 && !slices.Equal(old.Withheld, next.Withheld)
+	withheldChanged := tx.state.Level() >= levels.V0_19 && !slices.Equal(old.Withheld, next.Withheld)
 	if tx.state.Level() < levels.V0_11 ||
 		!affectsRecipient && !withheldChanged && slices.Equal(old.Domains, next.Domains) {
 		return

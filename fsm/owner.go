@@ -76,7 +76,7 @@ func ownerProtectedError(id directory.ResourceID) *directory.Error {
 // them, so the cost is proportional to the size of the change.
 func findAffectedUsers(before, after *state.Organization) (ids []directory.ResourceID) {
 	changes := after.Changes()
-	if changes == nil { // A ledger below level 5 has no feed.
+	if changes == nil { // A ledger before v0.5 has no feed.
 		for _, o := range []*state.Organization{before, after} {
 			for user := range o.AllUsers() {
 				ids = append(ids, user.ID)

@@ -7,11 +7,12 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.withAcme(2)
 	for i := range 2 {
 		l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(i), Role: directory.RoleOwner}}})
@@ -41,7 +42,7 @@ func TestOwnerProtection_allowsDeletionAtDeletedUserLimit(t *testing.T) {
 	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {
 		t.Errorf("erasing the oldest deleted user, an owner: %v", err)
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level16})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	l.mustApply("acme", createUserCommand(directory.MaxDeletedUsers+1))
 	l.mustApply("acme", &command.DeleteUser{ID: userID(directory.MaxDeletedUsers + 1)})
 	if err := protected(&command.EraseUser{ID: userID(1)}); directory.KindOf(err) != directory.KindForbidden {

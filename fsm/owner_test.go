@@ -22,7 +22,7 @@ func TestOwnerProtection_rollsBackOnlyRejectedCommand(t *testing.T) {
 	run := func(rejected command.Payload) *FSM {
 		entry := command.Entry{Region: testIdentity.Region, Cluster: testIdentity.Cluster, At: testEpoch}
 		for i, p := range []command.Payload{
-			&command.RaiseLevel{Level: command.Level10},
+			&command.RaiseLevel{Level: levels.V0_19},
 			&command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", Name: "Acme"}},
 			user("ann"), &command.ChangeGrants{Put: []command.Grant{{User: "ann", Role: directory.RoleOwner}}},
 			rejected, user("bob"),

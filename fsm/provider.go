@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -69,10 +70,10 @@ func validateProviderDocument(p *command.PutProvider) *directory.Error {
 	return nil
 }
 
-// ensureProviderCacheSpace returns an error if an issuer does not fit in the cache. Below level 17, it first evicts the
+// ensureProviderCacheSpace returns an error if an issuer does not fit in the cache. Before v0.41, it first evicts the
 // unused issuers from a full cache. From that level on, the leader finds them, because the search would delay all writes.
 func ensureProviderCacheSpace(tx *txn, issuer string) *directory.Error {
-	if tx.state.Level() < command.Level17 && !tx.state.HasRoomForProvider(issuer) {
+	if tx.state.Level() < levels.V0_41 && !tx.state.HasRoomForProvider(issuer) {
 		tx.state.DropUnusedProviders()
 	}
 	if !tx.state.HasRoomForProvider(issuer) {

@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -40,10 +41,10 @@ func TestPutProvider_evictsUnusedIssuersAtLimit(t *testing.T) {
 	l.mustApply("", l.newPutProviderCommand(directory.ProviderMetadata, "m", testEpoch))
 }
 
-// From level 17 on, the ledger evicts nothing, and only an issuer without a connection can be rejected.
+// From v0.41 on, the ledger evicts nothing, and only an issuer without a connection can be rejected.
 func TestPutProvider_alwaysHasRoomForIssuersInUse(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	put := func(issuer string) *command.PutProvider {
 		return &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch}
 	}

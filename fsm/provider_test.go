@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 const (
@@ -168,7 +169,7 @@ func TestPutProvider_recordsEndpointChanges(t *testing.T) {
 func TestTouchProviders_advancesOnlyTheCopyThatWasSeen(t *testing.T) {
 	const keys = directory.ProviderKeys
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	seen := testEpoch - anHour
 	l.mustApply("", l.newPutProviderCommand(keys, "k", seen))
 	touch := func(documents ...command.UnchangedDocument) *command.TouchProviders {
@@ -197,7 +198,7 @@ func TestTouchProviders_advancesOnlyTheCopyThatWasSeen(t *testing.T) {
 
 func TestDropProviders_keepsIssuersInUse(t *testing.T) {
 	l := newLedger(t).withAcme(0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	issuers := []string{anIssuer, "https://unused"}
 	for _, issuer := range issuers {
 		l.mustApply("", &command.PutProvider{Issuer: issuer, Document: directory.ProviderKeys, Text: "k", Fetched: testEpoch})

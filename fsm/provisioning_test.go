@@ -6,16 +6,17 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
-// raiseToLevel4 raises the ledger to level 4 and returns l.
-func (l *ledger) raiseToLevel4() *ledger {
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+// raiseToLevel5 raises the ledger to level 5 and returns l.
+func (l *ledger) raiseToLevel5() *ledger {
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	return l
 }
 
 func TestStepProvisioning(t *testing.T) {
-	l := newLedger(t).raiseToLevel4().withAcme(0)
+	l := newLedger(t).raiseToLevel5().withAcme(0)
 	step := func(from, to directory.ProvisioningState, note string) *command.StepProvisioning {
 		return &command.StepProvisioning{From: from, To: to, Note: note}
 	}
@@ -51,7 +52,7 @@ func TestStepProvisioning(t *testing.T) {
 
 // If a connection request includes directory sync, activating the request approves the sync, but only the first time.
 func TestStepConnectionRequest_firstActivationApprovesSync(t *testing.T) {
-	l := newLedger(t).raiseToLevel4().withAcme(0)
+	l := newLedger(t).raiseToLevel5().withAcme(0)
 	l.mustApply("acme", &command.PutConnectionRequest{
 		ID: "r", Connection: "new",
 		ConnectionRequestChoices: directory.ConnectionRequestChoices{

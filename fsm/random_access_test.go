@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // randomAccessCommand returns a random command that changes roles, teams, grants or group mappings.
@@ -182,7 +183,7 @@ func (gen *generator) randomPutAccessCommand(org directory.OrganizationID) *comm
 	if gen.IntN(10) == 0 {
 		p.Convert = gen.randomResourceIDs(org)
 	}
-	if gen.view.Level() >= command.Level18 && s.Mode != current.Mode {
+	if gen.view.Level() >= levels.V0_41 && s.Mode != current.Mode {
 		p.KeepTeams = s.Mode == directory.AccessManual && gen.IntN(2) == 0
 	}
 	return p

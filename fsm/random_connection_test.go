@@ -3,6 +3,7 @@ package fsm
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -35,7 +36,7 @@ func (gen *generator) randomConnectionCommand(org directory.OrganizationID) comm
 
 // randomProviderCommand returns a command that stores, confirms or drops the documents of identity providers.
 func (gen *generator) randomProviderCommand() command.Payload {
-	if gen.view.Level() < command.Level17 || gen.IntN(2) == 0 {
+	if gen.view.Level() < levels.V0_41 || gen.IntN(2) == 0 {
 		return gen.randomPutProviderCommand()
 	}
 	if gen.IntN(4) == 0 {

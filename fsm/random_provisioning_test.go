@@ -25,7 +25,7 @@ func (gen *generator) randomProvisioningCommand(org directory.OrganizationID) co
 		return &command.RevokeToken{ID: gen.randomTokenID()}
 	case n == 13 && gen.view.Level() >= levels.V0_42 && gen.IntN(3) == 0:
 		return &command.MarkCredentialRetired{ID: string(gen.randomTokenID())}
-	case n == 14 && gen.view.Level() >= command.Level18:
+	case n == 14 && gen.view.Level() >= levels.V0_41:
 		return gen.randomRecordRejectionsCommand(org)
 	case n < 15:
 		return gen.randomTouchTokensCommand()
@@ -67,7 +67,7 @@ func (gen *generator) randomPutSettingsCommand() *command.PutSettings {
 	}
 	p.NewSCIM = directory.ProvisioningState(gen.IntN(9) / 2)
 	p.RequestRate = gen.IntN(3) - 1
-	if gen.view.Level() >= command.Level17 {
+	if gen.view.Level() >= levels.V0_41 {
 		p.AuditDays, p.SignInDays = gen.IntN(3)-1, gen.IntN(3)-1
 	}
 	return p

@@ -199,7 +199,7 @@ func (gen *generator) randomUserSessionHash(org directory.OrganizationID, user d
 
 // randomPreviousSession returns the cookie that a browser has when the user signs in: none, the user's, or an arbitrary one.
 func (gen *generator) randomPreviousSession(org directory.OrganizationID, user directory.ResourceID) directory.Hash {
-	if gen.view.Level() < command.Level11 || gen.IntN(3) == 0 {
+	if gen.view.Level() < levels.V0_19 || gen.IntN(3) == 0 {
 		return directory.Hash{}
 	}
 	return gen.randomUserSessionHash(org, user)
@@ -220,7 +220,7 @@ func (gen *generator) randomPayload(org directory.OrganizationID) command.Payloa
 	if gen.view.Level() >= levels.V0_11 && gen.IntN(8) == 0 {
 		return gen.randomPutReferencesCommand(org)
 	}
-	if gen.view.Level() >= command.Level4 && gen.IntN(4) == 0 {
+	if gen.view.Level() >= levels.V0_5 && gen.IntN(4) == 0 {
 		return gen.randomAccessCommand(org)
 	}
 	connection := directory.ConnectionID(gen.randomName(string(org)+"-connection", 2))

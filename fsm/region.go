@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 func recordNodes(tx *txn, n *command.NoteNodes) (command.Result, *directory.Error) {
@@ -66,7 +67,7 @@ func endQuietMode(tx *txn, q *command.EndQuiet) (command.Result, *directory.Erro
 	if tx.state.QuietSince() == 0 {
 		return command.Result{}, nil
 	}
-	if tx.state.Level() >= command.Level17 {
+	if tx.state.Level() >= levels.V0_41 {
 		requireSnapshots(tx)
 	}
 	tx.state.EndQuietMode()

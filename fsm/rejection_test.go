@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/wire"
 )
@@ -32,10 +33,10 @@ func (l *ledger) recordRejection(credential directory.Hash) {
 	}})
 }
 
-func TestRetiredCredentials_areKeptForThirtyDaysFromLevel18(t *testing.T) {
+func TestRetiredCredentials_areKeptForThirtyDaysFromV0_41(t *testing.T) {
 	for level, want := range map[uint64]string{
-		command.Level17: "",
-		command.Level18: "client client_secret revoked, expiring bearer_token expired, refresh-5 refresh_token revoked, " +
+		levels.V0_19: "",
+		levels.V0_41: "client client_secret revoked, expiring bearer_token expired, refresh-5 refresh_token revoked, " +
 			"revoked bearer_token revoked",
 	} {
 		l := newLedgerAt(t, level)
@@ -67,7 +68,7 @@ func TestRetiredCredentials_areKeptForThirtyDaysFromLevel18(t *testing.T) {
 }
 
 func TestRetiredCredentials_evictOnlyTheOldestOfTheirKind(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(9000)})
 	for n := 1; n <= directory.MaxRetiredCredentialsPerKind+1; n++ {
 		l.now++
@@ -86,7 +87,7 @@ func TestRetiredCredentials_evictOnlyTheOldestOfTheirKind(t *testing.T) {
 }
 
 func TestRetiredCredentials_forgetCredentialThatIsCreatedAgain(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	client := &command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: testHash(3)}
 	l.mustApply("other", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "other"}})
 	for _, org := range []directory.OrganizationID{"other", "acme"} {
@@ -105,7 +106,7 @@ func TestRetiredCredentials_forgetCredentialThatIsCreatedAgain(t *testing.T) {
 
 func TestRecordRejections_sendsOneEmailAndIsResolvedByValidRequest(t *testing.T) {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level18})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	l.mustApply("acme", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "acme", SCIM: directory.SCIMActive}})
 	l.mustApply("acme", bearerTokenCommand("old", 1))
 	l.mustApply("acme", bearerTokenCommand("new", 2))
@@ -129,7 +130,7 @@ func TestRecordRejections_sendsOneEmailAndIsResolvedByValidRequest(t *testing.T)
 }
 
 func TestRecordRejections_countsUnknownTokensOnlyUntilTheFirstRequest(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+	l := newLedgerAt(t, levels.V0_41)
 	want := func(when string, count uint32) {
 		t.Helper()
 		l.recordRejection(directory.Hash{})
@@ -150,20 +151,20 @@ func TestRecordRejections_countsUnknownTokensOnlyUntilTheFirstRequest(t *testing
 }
 
 // During an upgrade, a node of the older release would reject such an archive, and the nodes would diverge.
-func TestReadArchive_acceptsRetiredCredentialsOnlyFromLevel18(t *testing.T) {
-	l := newLedgerAt(t, command.Level18)
+func TestReadArchive_acceptsRetiredCredentialsOnlyFromV0_41(t *testing.T) {
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", bearerTokenCommand("a", 1))
 	l.mustApply("acme", &command.RevokeToken{ID: "a"})
 	archive := encodeArchive(t, l.fsm.View(), l.organization("acme"))
-	arriving, err := state.ReadArchive(bytes.NewReader(archive), "acme", command.Level18)
+	arriving, err := state.ReadArchive(bytes.NewReader(archive), "acme", levels.V0_41)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := arriving.RetiredCredential(testHash(1)); !ok {
 		t.Error("the retired token did not move with its organization")
 	}
-	archive[bytes.Index(archive, []byte(testIdentity.Cluster))+len(testIdentity.Cluster)] = command.Level17
-	if _, err := state.ReadArchive(bytes.NewReader(archive), "acme", command.Level18); !errors.Is(err, wire.ErrMalformed) {
-		t.Errorf("an archive of level 17: %v", err)
+	archive[bytes.Index(archive, []byte(testIdentity.Cluster))+len(testIdentity.Cluster)] = levels.V0_19
+	if _, err := state.ReadArchive(bytes.NewReader(archive), "acme", levels.V0_41); !errors.Is(err, wire.ErrMalformed) {
+		t.Errorf("an archive of v0.19: %v", err)
 	}
 }

@@ -54,31 +54,31 @@ var replays = []replay{
 		"end_sessions_2", "delete_link",
 		"offer_algorithm", "pin_algorithm", "finish_errands",
 	}},
-	{"replay_3", true, []string{
-		"raise_level_3", "create_organization_2", "create_user_3", "put_application_3", "put_connection_4", "put_request_3",
+	{"replay_5_connections", true, []string{
+		"raise_level_5", "create_organization_2", "create_user_3", "put_application_3", "put_connection_4", "put_request_3",
 		"put_settings_2", "open_session_3", "append_sync_log_2", "record_refusals_2",
 	}},
-	{"replay_4", true, []string{
-		"raise_level_4", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
+	{"replay_5_access", true, []string{
+		"raise_level_5", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
 		"create_user", "change_grants",
 		"create_group", "update_group", "put_access", "delete_team", "put_role_2", "delete_role", "delete_group",
 		"restore_loss", "end_restored",
 		"convert_users",
 		"put_phone", "confirm_phone",
 	}},
-	{"replay_4_root", true, []string{
-		"raise_level_4", "create_organization", "update_organization", "put_setup_link", "put_passkey", "put_recovery",
+	{"replay_5_root", true, []string{
+		"raise_level_5", "create_organization", "update_organization", "put_setup_link", "put_passkey", "put_recovery",
 		"open_local_session",
 		"move_root", "move_root_2",
 	}},
-	{"replay_4_scim", true, []string{"raise_level_4", "create_organization", "step_scim", "step_scim_2", "put_request_4"}},
-	{"replay_4_raised", true, []string{ // a SCIM user is converted before the ledger reaches level 4
+	{"replay_5_scim", true, []string{"raise_level_5", "create_organization", "step_scim", "step_scim_2", "put_request_4"}},
+	{"replay_5_raised", true, []string{ // a SCIM user is converted before the ledger reaches v0.5
 		"raise_level", "create_organization", "update_organization", "create_client", "create_token", "put_connection",
 		"create_user",
-		"replace_user", "create_group", "convert_users", "raise_level_4", "put_team", "put_team_2", "put_role", "change_grants",
+		"replace_user", "create_group", "convert_users", "raise_level_5", "put_team", "put_team_2", "put_role", "change_grants",
 	}},
-	{"replay_4_invitations", true, []string{ // a provisioned user replaces the invited user
-		"raise_level_4", "create_organization", "put_role", "put_team", "create_user_4", "send_invitation", "create_user",
+	{"replay_5_invitations", true, []string{ // a provisioned user replaces the invited user
+		"raise_level_5", "create_organization", "put_role", "put_team", "create_user_4", "send_invitation", "create_user",
 	}},
 	{
 		"replay_5", true,
@@ -97,28 +97,27 @@ var replays = []replay{
 		"create_group", "update_group", "change_grants", "put_access", "delete_group", "delete_user", "erase_user",
 		"delete_connection", "delete_organization",
 	}},
-	{"replay_6_losses", true, []string{ // new mappings revoke a team, the group is deleted, and part of the loss is restored
-		"raise_level_6", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
+	{"replay_8_losses", true, []string{ // new mappings revoke a team, the group is deleted, and part of the loss is restored
+		"raise_level_8", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
 		"create_user", "change_grants", "create_group", "update_group",
 		"put_access", "delete_group", "restore_loss_2",
 	}},
-	{"replay_6", true, []string{"raise_level_6"}},
-	{"replay_6_others", true, []string{"raise_level_6", "create_organization", "put_webhook", "ack_webhook_2"}},
-	{"replay_6_connections", true, []string{ // settings that the request omits stay unchanged
-		"raise_level_6", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2",
+	{"replay_8_webhook", true, []string{"raise_level_8", "create_organization", "put_webhook", "ack_webhook_2"}},
+	{"replay_8_connections", true, []string{ // settings that the request omits stay unchanged
+		"raise_level_8", "create_organization_2", "put_application_2", "put_signing_key", "put_signing_key_2",
 		"put_provider", "put_connection_3",
 		"put_domain", "look_domain", "put_connection_5", "put_request_5", "step_request", "step_request_2", "step_request_3",
 	}},
-	{"replay_6_region", true, []string{"raise_level_6", "note_nodes", "remove_node", "allow_node", "end_quiet"}},
+	{"replay_8_region", true, []string{"raise_level_8", "note_nodes", "remove_node", "allow_node", "end_quiet"}},
 	{
-		"replay_7", true,
+		"replay_8_erasure", true,
 		[]string{
-			"raise_level_7", "create_organization", "update_organization", "create_client", "create_token",
+			"raise_level_8", "create_organization", "update_organization", "create_client", "create_token",
 			"put_connection", "create_user", "replace_user", "delete_user", "erase_user",
 		},
 	},
-	{"replay_7_move", true, []string{ // the organization moves out and back in
-		"raise_level_7", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3",
+	{"replay_8_move", true, []string{ // the organization moves out and back in
+		"raise_level_8", "create_organization", "step_move", "step_move_2", "note_archive", "step_move_3",
 		"step_move_4", "drop_parts", "stage_part", "arrive",
 		"create_user", "put_connection", "reseal", "delete_organization",
 	}},
@@ -138,87 +137,86 @@ var replays = []replay{
 		"put_application_4", "open_session_2",
 		"join_session_2", "rotate_refresh", "rotate_refresh_2", "put_signing_key_3",
 	}},
-	{"replay_9", true, []string{"raise_level_9", "keep_node"}},
-	{"replay_10_erasure", true, []string{
-		"raise_level_10", "create_organization", "update_organization", "create_client", "create_token",
+	{"replay_14_divergence", true, []string{"raise_level_14", "keep_node"}},
+	{"replay_14_erasure", true, []string{
+		"raise_level_14", "create_organization", "update_organization", "create_client", "create_token",
 		"put_connection", "create_user", "move_user",
 		"append_sync_log", "delete_user_2", "erase_user",
 	}},
-	{"replay_10_unverified", true, []string{"raise_level_10", "create_organization", "put_connection", "import_2", "import_3"}},
+	{"replay_14_unverified", true, []string{"raise_level_14", "create_organization", "put_connection", "import_2", "import_3"}},
 	{
-		"replay_10_deletion", true,
-		[]string{"raise_level_10", "create_organization", "freeze_organization", "delete_organization_2"},
+		"replay_14_deletion", true,
+		[]string{"raise_level_14", "create_organization", "freeze_organization", "delete_organization_2"},
 	},
 	{
-		"replay_10_permissions", true,
-		[]string{"raise_level_10", "create_organization", "create_key_4", "create_user_protecting_owners"},
+		"replay_14_permissions", true,
+		[]string{"raise_level_14", "create_organization", "create_key_4", "create_user_protecting_owners"},
 	},
-	{"replay_11", true, []string{"raise_level_11", "put_application_5", "put_application_6"}},
-	{"replay_11_apis", true, []string{ // an application is deleted while the API lists it
-		"raise_level_11", "create_organization", "put_application_5", "put_application_6", "put_api",
+	{"replay_14_applications", true, []string{"raise_level_14", "put_application_5", "put_application_6"}},
+	{"replay_14_apis", true, []string{ // an application is deleted while the API lists it
+		"raise_level_14", "create_organization", "put_application_5", "put_application_6", "put_api",
 		"create_machine_client", "delete_application", "delete_machine_client", "delete_api",
 	}},
-	{"replay_11_revocation", true, []string{
-		"raise_level_11", "create_organization", "update_organization", "create_user", "put_connection_2",
+	{"replay_14_revocation", true, []string{
+		"raise_level_14", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2", "join_session_2", "revoke_app_tokens",
 	}},
-	{"replay_11_lineage", true, []string{
-		"raise_level_11", "create_organization", "update_organization", "create_user", "put_connection_2",
+	{"replay_14_lineage", true, []string{
+		"raise_level_14", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2", "join_session_2", "open_session_4",
 	}},
-	{"replay_12_audit", true, []string{
-		"raise_level_12", "create_organization", "update_organization", "create_user", "convert_users", "note_recovery",
+	{"replay_14_audit", true, []string{
+		"raise_level_14", "create_organization", "update_organization", "create_user", "convert_users", "note_recovery",
 	}},
-	{"replay_11_onboarding", true, []string{ // the last step of the request activates it
-		"raise_level_11", "put_settings_3", "create_organization", "put_domain", "put_request_6", "record_test_sign_in",
+	{"replay_14_onboarding", true, []string{ // the last step of the request activates it
+		"raise_level_14", "put_settings_3", "create_organization", "put_domain", "put_request_6", "record_test_sign_in",
 		"look_domain", "step_request", "create_user_5",
 	}},
-	{"replay_12", true, []string{
-		"raise_level_12", "create_organization", "update_organization", "create_user", "put_connection_2",
+	{"replay_14_activity", true, []string{
+		"raise_level_14", "create_organization", "update_organization", "create_user", "put_connection_2",
 		"put_application_4", "open_session_2", "record_refusals", "append_sync_log", "delete_user_2",
 	}},
-	{"replay_12_raised", true, []string{ // the organization exists before its activity is counted
-		"raise_level_11", "create_organization", "update_organization", "create_user", "put_connection_2",
-		"raise_level_12", "open_session_2",
+	{"replay_14_raised", true, []string{ // the organization exists before its activity is counted
+		"raise_level_8", "create_organization", "update_organization", "create_user", "put_connection_2",
+		"raise_level_14", "open_session_2",
 	}},
-	{"replay_13", true, []string{
-		"raise_level_13", "create_organization", "put_connection_6", "create_user_3", "put_request_7", "open_session_5",
+	{"replay_14_groups", true, []string{
+		"raise_level_14", "create_organization", "put_connection_6", "create_user_3", "put_request_7", "open_session_5",
 		"open_session_6", "open_session_7", "open_session_8",
 	}},
 	{"replay_14", true, []string{ // an invitation expires during the random entries, which records the hash of its address
 		"raise_level_14", "create_organization", "create_user_6",
 	}},
-	{"replay_15", true, []string{ // a link gets a permanent ID, is replaced, and is retired with its connection
-		"raise_level_15", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "open_session_9",
+	{"replay_24_links", true, []string{ // a link gets a permanent ID, is replaced, and is retired with its connection
+		"raise_level_24", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "open_session_9",
 		"open_session_10", "put_connection_7", "put_request_8", "put_request_9", "delete_link_2", "delete_link_3",
 	}},
-	{"replay_16", true, []string{ // a test copy arrives
-		"raise_level_16", "stage_part", "arrive_3",
+	{"replay_24_copy", true, []string{ // a test copy arrives
+		"raise_level_24", "stage_part", "arrive_3",
 	}},
-	{"replay_17", true, []string{ // rows of level 16 keep their frames, and later ones go into segments
-		"raise_level_16", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_17",
+	{"replay_24_raised", true, []string{ // rows of v0.19 keep their frames, and later ones go into segments
+		"raise_level_14", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "raise_level_24",
 		"open_session_9", "put_connection_7", "put_settings_4",
 	}},
-	{"replay_17_providers", true, []string{"raise_level_17", "put_provider", "touch_providers", "drop_providers"}},
-	{"replay_18", true, []string{
-		"raise_level_18", "create_organization", "update_organization", "create_client", "create_token", "touch_tokens", "revoke_token",
+	{"replay_24_providers", true, []string{"raise_level_24", "put_provider", "touch_providers", "drop_providers"}},
+	{"replay_24_credentials", true, []string{
+		"raise_level_24", "create_organization", "update_organization", "create_client", "create_token", "touch_tokens", "revoke_token",
 		"delete_client", "record_rejections",
 	}},
-	{"replay_18_teams", true, []string{
-		"raise_level_18", "create_organization", "update_organization", "create_user", "create_group", "put_access_2", "put_access_3",
+	{"replay_24_teams", true, []string{
+		"raise_level_24", "create_organization", "update_organization", "create_user", "create_group", "put_access_2", "put_access_3",
 	}},
-	{"replay_19", true, []string{
-		"raise_level_19", "create_organization", "update_organization", "create_client_2", "remind_client_secret", "rotate_client_secret",
+	{"replay_24_secrets", true, []string{
+		"raise_level_24", "create_organization", "update_organization", "create_client_2", "remind_client_secret", "rotate_client_secret",
 		"finish_client_rotation", "put_connection", "put_legacy",
 	}},
-	{"replay_20", true, []string{
-		"raise_level_20", "create_organization", "connect_google", "select_google", "report_google_run", "request_google_run",
+	{"replay_24_google", true, []string{
+		"raise_level_24", "create_organization", "connect_google", "select_google", "report_google_run", "request_google_run",
 		"request_google_run_2", "begin_google_run", "disconnect_google",
 	}},
-	{"replay_21", true, []string{"raise_level_21", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
-	{"replay_21_google", true, []string{"raise_level_21", "create_organization", "connect_google_2", "begin_google_run_2"}},
-	{"replay_22", true, []string{"raise_level_22", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
-	{"replay_23", true, []string{"raise_level_23", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
+	{"replay_24_invitations", true, []string{"raise_level_24", "create_organization", "update_organization", "create_user_7", "create_user_8"}},
+	{"replay_24_readmission", true, []string{"raise_level_24", "create_organization", "connect_google_2", "begin_google_run_2"}},
+	{"replay_24_erasure", true, []string{"raise_level_24", "create_organization", "create_user_7", "put_connection_8", "put_link_2", "delete_user_5"}},
 	{"replay_24", true, []string{
 		"raise_level_24", "create_organization", "create_user_9", "put_connection_8", "put_link_2", "connect_google_2",
 		"begin_google_run_3", "delete_user_5",
@@ -265,6 +263,8 @@ var replays = []replay{
 	{"replay_25_time", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},
+	{"replay_25_random", true, []string{"raise_level_25"}}, // has 400 random entries
+	{"replay_26", false, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }
@@ -290,17 +290,13 @@ func TestReplay_golden(t *testing.T) {
 }
 
 func (r replay) check(t *testing.T, applied map[command.Kind]int) {
-	entries := readGoldenLines(t, r.logPath())
+	entries := r.readEntries(t)
 	want := readGoldenLines(t, r.digestsPath())
 	if len(entries) != len(want) || len(entries) < len(r.scenario) {
 		t.Fatalf("%d entries and %d digests", len(entries), len(want))
 	}
 	f := newFSM(t)
-	for i, text := range entries {
-		data, err := hex.DecodeString(text)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for i, data := range entries {
 		results := apply(t, f, uint64(i+1), data)
 		entry, _ := command.DecodeEntry(data)
 		for j, c := range entry.Commands {
@@ -315,6 +311,18 @@ func (r replay) check(t *testing.T, applied map[command.Kind]int) {
 	if err := f.View().Check(); err != nil {
 		t.Error(err)
 	}
+}
+
+func (r replay) readEntries(t *testing.T) (entries [][]byte) {
+	t.Helper()
+	for _, text := range readGoldenLines(t, r.logPath()) {
+		data, err := hex.DecodeString(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		entries = append(entries, data)
+	}
+	return entries
 }
 
 // write records a new log. The log has one entry for each command of the scenario, followed by random entries.

@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/fsm/state/statetest"
 	"domicile/fsm/wire"
@@ -82,13 +83,13 @@ const (
 )
 
 func TestRetention_keepsMoreSignInsForNinetyDays(t *testing.T) {
-	l := newLedgerAt(t, command.Level16)
+	l := newLedgerAt(t, levels.V0_19)
 	l.signInMany(baseSignIns + 10)
-	l.assertSignIns("at level 16", baseSignIns)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level17})
+	l.assertSignIns("before v0.41", baseSignIns)
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	l.now += days(10)
 	l.signInMany(moreRows + 10)
-	l.assertSignIns("at level 17", baseSignIns+moreRows)
+	l.assertSignIns("after the upgrade", baseSignIns+moreRows)
 	l.waitIdle(days(80) - 1)
 	l.assertSignIns("before 90 days", baseSignIns+moreRows)
 	l.waitIdle(1 + directory.ExpiryDelay)
@@ -100,7 +101,7 @@ func TestRetention_keepsMoreSignInsForNinetyDays(t *testing.T) {
 }
 
 func TestRetention_keepsMoreAuditRowsForOneYear(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	l.renameMany(directory.MaxAuditRows + moreRows + 10)
 	l.assertUserAuditRows("at first", directory.MaxAuditRows+moreRows)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1), Erase: true})
@@ -112,7 +113,7 @@ func TestRetention_keepsMoreAuditRowsForOneYear(t *testing.T) {
 }
 
 func TestRetention_operatorCanLowerOnlyTheAddition(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	l.signInMany(baseSignIns + 100)
 	l.renameMany(directory.MaxAuditRows + 100)
 	l.waitIdle(days(8))
@@ -131,7 +132,7 @@ func TestRetention_operatorCanLowerOnlyTheAddition(t *testing.T) {
 }
 
 func TestRetention_historyOfIdleOrganizationExpires(t *testing.T) {
-	for level, isKept := range map[uint64]bool{command.Level16: true, command.Level17: false} {
+	for level, isKept := range map[uint64]bool{levels.V0_19: true, levels.V0_41: false} {
 		l := newLedgerAt(t, level)
 		l.signInMany(1)
 		l.logRefusal("marker@acme.example", l.now)
@@ -152,7 +153,7 @@ func TestRetention_historyOfIdleOrganizationExpires(t *testing.T) {
 }
 
 func TestErasure_removesEvictedRowsFromSegments(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: personFields("ann@acme.example", "", "Ann")})
 	const address = "198.51.100.77"
 	signIn := l.signInCommand(0, 0)
@@ -172,7 +173,7 @@ func TestErasure_removesEvictedRowsFromSegments(t *testing.T) {
 
 // With the seed, the erased values could be guessed from their digests.
 func TestErasure_dropsSeedOfAuditSalts(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	l.renameMany(1)
 	before := l.organization("acme").LastAuditRow(directory.ChainBulk)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})
@@ -189,7 +190,7 @@ func TestErasure_dropsSeedOfAuditSalts(t *testing.T) {
 }
 
 func TestSweep_erasesFewerUsersAtOnceIfTheyHaveManySignIns(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	l.signInMany(600)
 	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
 	l.mustApply("acme", &command.DeleteUser{ID: userID(1)})
@@ -202,14 +203,14 @@ func TestSweep_erasesFewerUsersAtOnceIfTheyHaveManySignIns(t *testing.T) {
 }
 
 func TestSnapshot_storesUserOfNewestEventOnlyOnce(t *testing.T) {
-	l := newLedgerAt(t, command.Level16)
+	l := newLedgerAt(t, levels.V0_19)
 	l.applyAsSCIMRequest(&command.ReplaceUser{ID: userID(0), UserFields: personFields("first@acme.example", "", "First")}, "")
 	l.applyAsSCIMRequest(&command.ReplaceUser{ID: userID(0), UserFields: personFields("second@acme.example", "", "Second")}, "")
 	count := func(name string) int { return bytes.Count(takeSnapshot(t, l.fsm), []byte("Title of "+name)) }
 	first, second := count("First"), count("Second")
 	loaded := &ledger{TB: t, fsm: cloneViaSnapshot(t, l.fsm), now: l.now, index: l.index} // Its event has its own copy of the user.
 	for _, node := range []*ledger{l, loaded} {
-		node.mustApply("", &command.RaiseLevel{Level: command.Level17})
+		node.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	}
 	if count("First") != first || count("Second") != second-1 || loaded.fsm.View().Digest() != l.fsm.View().Digest() {
 		t.Errorf("the snapshot has the records %d and %d times, or the nodes differ", count("First"), count("Second"))
@@ -226,14 +227,14 @@ func TestSnapshot_storesUserOfNewestEventOnlyOnce(t *testing.T) {
 }
 
 func TestImportArchive_rejectsHistoryThatCannotBeContinued(t *testing.T) {
-	l := newLedgerAt(t, command.Level17)
+	l := newLedgerAt(t, levels.V0_41)
 	archive := encodeArchive(t, l.fsm.View(), l.organization("acme"))
 	// The header ends with the level, the seq and the time.
 	level := bytes.Index(archive, []byte(testIdentity.Cluster)) + len(testIdentity.Cluster)
-	for name, damage := range map[string][]byte{"rows ahead of the seq": {command.Level17, 1}, "segments below level 17": {command.Level16}} {
+	for name, damage := range map[string][]byte{"rows ahead of the seq": {levels.V0_41, 1}, "segments before v0.41": {levels.V0_19}} {
 		damaged := bytes.Clone(archive)
 		copy(damaged[level:], damage)
-		if _, err := state.ReadArchive(bytes.NewReader(damaged), "acme", command.Level17); !errors.Is(err, wire.ErrMalformed) {
+		if _, err := state.ReadArchive(bytes.NewReader(damaged), "acme", levels.V0_41); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -25,9 +25,9 @@ func TestRemindSecret_rolloverFallsBetweenTheFirstTwoStages(t *testing.T) {
 	}
 	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	if put(18); remind(rollover) {
-		t.Error("the reminder was accepted below level 15")
+		t.Error("the reminder was accepted before v0.41")
 	}
-	l.mustApply("", &command.RaiseLevel{Level: command.Level15})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	if !remind(rollover) || remind(rollover) || remind(1) || remind(2) {
 		t.Error("want only the reminder about the rollover, once")
 	}

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -28,7 +29,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 	case !ok || len(creds.Passkeys)+len(creds.Recovery) == 0: // without credentials, the change would lock out the root user
 		return command.Result{}, directory.Errorf(directory.KindConflict, "credentials",
 			"the root user has no passkeys or recovery codes")
-	case !o.IsEmailAvailableForRoot(r.To), tx.state.Level() >= command.Level10 && o.IsEmailInUse(r.To):
+	case !o.IsEmailAvailableForRoot(r.To), tx.state.Level() >= levels.V0_19 && o.IsEmailInUse(r.To):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "email",
 			"this email address is already in use in the organization")
 	case len(moves) >= directory.MaxRootEmailChanges:
@@ -58,7 +59,7 @@ func changeRootEmail(tx *txn, o *state.Organization, r *command.MoveRoot) (comma
 // sign in with it. A user who already has the address can still be updated, so that deactivation keeps working. The old
 // record is nil if the user is new.
 func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directory.User) *directory.Error {
-	if tx.state.Level() < command.Level10 || next.Source == directory.SourceRoot {
+	if tx.state.Level() < levels.V0_19 || next.Source == directory.SourceRoot {
 		return nil
 	}
 	hasRootAddress := func(user *directory.User) bool { return user != nil && user.HasEmailAddress(o.Record().RootEmail) }

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 const (
@@ -17,7 +18,7 @@ const (
 // newRootUserLedger returns a ledger in which the root user is signed in with a passkey and has a recovery code.
 func newRootUserLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 0)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level4})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_5})
 	l.setRootEmail(founder)
 	l.mustApply("acme", l.newPutPasskeyCommand(founder, 0))
 	l.mustApply("acme", &command.PutRecovery{

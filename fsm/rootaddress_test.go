@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // userFieldsWithEmails returns the fields of an active user with the given name and email addresses.
@@ -19,12 +20,12 @@ func (l *ledger) newReplaceUserCommand(id directory.ResourceID, f command.UserFi
 
 func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level9})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	l.mustApply("acme", &command.CreateUser{
 		ID: "former", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails(founder),
 	})
 	l.mustApply("acme", &command.DeleteUser{ID: "former"})
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.mustApply("acme", &command.CreateUser{
 		ID: "bo", Source: directory.SourceSCIM, UserFields: userFieldsWithEmails("bo", "bo@acme.example", founder),
 	})
@@ -54,7 +55,7 @@ func TestRootEmail_cannotBeAssignedToOtherUsers(t *testing.T) {
 // mailbox is lost. The other user can still be updated and deleted.
 func TestRootEmail_userWithSameAddressCanBeUpdated(t *testing.T) {
 	l := newRootUserLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	f := userFieldsWithEmails("bo", "bo@acme.example")
 	l.mustApply("acme", &command.CreateUser{ID: "bo", Source: directory.SourceSCIM, UserFields: f})
 	l.setRootEmail("bo@acme.example")

@@ -5,13 +5,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // Keycloak, for example, uses the same URL as its issuer and as its entity ID.
 func TestConnectionsByIssuer_omitsSAMLConnections(t *testing.T) {
 	const issuer = "https://idp.example"
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level13})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.withAcme(0)
 	l.mustApply("acme", &command.PutConnection{
 		ID: "saml", Issuer: issuer, ClientID: "saml:saml", ConnectionSettings: directory.ConnectionSettings{

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -29,7 +30,7 @@ func putSchema(tx *txn, o *state.Organization, p *command.PutSchema) (command.Re
 	if exists && old.Document == p.Document {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
-	if tx.state.Level() >= command.Level10 {
+	if tx.state.Level() >= levels.V0_19 {
 		if refusal := directory.ValidateSchemaChange(old.Document, p.Document); refusal != nil {
 			return command.Result{}, refusal
 		}

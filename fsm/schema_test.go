@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 const employee = "urn:acme:scim:Employee"
@@ -123,13 +124,13 @@ func TestPutSchema_rejectsAttributeRemovalOrTypeChange(t *testing.T) {
 		"no sub-attribute":    {document(badge, strings.Replace(desk, "room", "seat", 1)), false},
 		"cut":                 {document(badge, desk)[:60], false},
 	} {
-		for _, level := range []uint64{command.Level9, command.Level10} {
+		for _, level := range []uint64{levels.V0_11, levels.V0_19} {
 			l := newLedger(t).withAcme(0)
 			l.mustApply("", &command.RaiseLevel{Level: level})
 			next := newPutEmployeeSchemaCommand(c.next)
 			next.ExpectVersion = l.mustApply("acme", newPutEmployeeSchemaCommand(document(badge, desk))).Version
 			err := l.send(l.newCommand("acme", next))[0].Error
-			if want := c.grows || level < command.Level10; (err == nil) != want {
+			if want := c.grows || level < levels.V0_19; (err == nil) != want {
 				t.Errorf("%s at level %d: %v", name, level, err)
 			}
 		}

@@ -98,7 +98,7 @@ func TestMarkCredentialRetired_revokesNothing(t *testing.T) {
 	}
 }
 
-func TestSyncLog_recordsChangedMembersFromLevel25(t *testing.T) {
+func TestSyncLog_recordsChangedMembersFromV0_42(t *testing.T) {
 	for level, want := range map[uint64][3]int{levels.V0_41: {}, levels.V0_42: {149, directory.MaxSyncMembers, 1}} {
 		l := newLedgerAt(t, level)
 		var ids []directory.ResourceID

@@ -7,14 +7,16 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // newLineageLedger returns a ledger in which user 0 has session 1, which the application "notified" uses.
 func newLineageLedger(t *testing.T) *ledger {
 	l := newSessionLedger(t, 2)
-	for level := uint64(command.Level3); level <= command.Level11; level++ {
-		l.mustApply("", &command.RaiseLevel{Level: level})
+	for range 8 { // The tests name messages by their seqs.
+		l.mustApply("", &command.RaiseLevel{Level: levels.V0_11})
 	}
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.mustApply("acme", l.signInCommandWithDetails(0, 1))
 	l.mustApply("acme", l.newJoinSessionCommand(1, "notified", 1))
 	return l

@@ -62,9 +62,9 @@ func TestPutSettings(t *testing.T) {
 }
 
 // If two callers create the same record without an expected version, the second write is rejected. That caller must
-// read the record and try again. Below level 3, both writes succeed.
+// read the record and try again. Before v0.5, both writes succeed.
 func TestPut_rejectsSecondWriteWithoutVersion(t *testing.T) {
-	for level, later := range map[uint64]directory.Kind{levels.V0_2: 0, command.Level3: directory.KindStale} {
+	for level, later := range map[uint64]directory.Kind{levels.V0_2: 0, levels.V0_5: directory.KindStale} {
 		l := newLedger(t).withAcme(0)
 		l.mustApply("", &command.RaiseLevel{Level: level})
 		for organization, pair := range map[directory.OrganizationID][2]command.Payload{

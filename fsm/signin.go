@@ -39,14 +39,14 @@ func recordSignInRefusals(tx *txn, o *state.Organization, r *command.RecordRefus
 			if row.User == "" {
 				continue
 			}
-			if tx.state.Level() >= command.Level15 {
+			if tx.state.Level() >= levels.V0_41 {
 				row.Email = "" // the row is about another user, so only the address goes
 			}
 		}
 		if row.Details = row.Details.Truncate(); !tx.state.RedactSignInDetails(o, &row) {
 			continue
 		}
-		if tx.state.Level() < command.Level6 && o.Record().AccountKind(row.Email) == directory.AccountNone {
+		if tx.state.Level() < levels.V0_11 && o.Record().AccountKind(row.Email) == directory.AccountNone {
 			row.Email = ""
 		}
 		row.Seq, row.Ordinal = tx.seq, uint32(i)

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -29,7 +30,7 @@ func (tx *txn) applySignInGroups(o *state.Organization, user *directory.User, cm
 	if connection.Groups.Name == "" || !user.GetsGroupsFromSignIn() {
 		return
 	}
-	if tx.state.Level() < command.Level15 && cmd.GroupStatus > directory.GroupsOverage {
+	if tx.state.Level() < levels.V0_41 && cmd.GroupStatus > directory.GroupsOverage {
 		return // older releases ignore the later values
 	}
 	switch cmd.GroupStatus {
@@ -46,9 +47,9 @@ func (tx *txn) applySignInGroups(o *state.Organization, user *directory.User, cm
 		tx.endAbsentGroups(o, connection, user.Number)
 	case directory.GroupsMissing:
 		switch {
-		case tx.state.Level() >= command.Level15 && !o.HasGroupClaimArrived(connection):
+		case tx.state.Level() >= levels.V0_41 && !o.HasGroupClaimArrived(connection):
 			tx.reportGroupProblem(o, connection.ID, directory.GroupsNeverSent)
-		case tx.state.Level() < command.Level15 || connection.Groups.KeepIfAbsent:
+		case tx.state.Level() < levels.V0_41 || connection.Groups.KeepIfAbsent:
 			tx.reportGroupProblem(o, connection.ID, directory.GroupsMissing)
 		}
 	case directory.GroupsOverage, directory.GroupsUnreadable, directory.GroupsUserinfoFailed:
@@ -58,7 +59,7 @@ func (tx *txn) applySignInGroups(o *state.Organization, user *directory.User, cm
 
 // recordClaimArrival records the first sign-in that has the claim, and withdraws the warning that none has.
 func (tx *txn) recordClaimArrival(o *state.Organization, connection *directory.Connection) {
-	if connection.GroupHistory.Arrival == directory.ClaimArrived || tx.state.Level() < command.Level15 {
+	if connection.GroupHistory.Arrival == directory.ClaimArrived || tx.state.Level() < levels.V0_41 {
 		return
 	}
 	next := *connection
@@ -146,7 +147,7 @@ func (tx *txn) createSignInGroup(o *state.Organization, connection *directory.Co
 func (tx *txn) reportGroupProblem(o *state.Organization, id directory.ConnectionID, status directory.GroupStatus) {
 	connection, _ := o.Connection(id)
 	last, problem := connection.GroupProblem, directory.GroupProblem{Status: status, At: tx.now}
-	keepsHistory := tx.state.Level() >= command.Level15
+	keepsHistory := tx.state.Level() >= levels.V0_41
 	isCoveredByLast := last.Status == status || (!keepsHistory && last.Status > status)
 	if connection.GroupHistory.WasReported(status, tx.now) || (last.IsRecent(tx.now) && isCoveredByLast) {
 		return
@@ -170,7 +171,7 @@ func (tx *txn) carryGroupHistory(old, next *directory.Connection, sameClaim bool
 		return
 	}
 	next.GroupProblem, next.GroupHistory = old.GroupProblem, old.GroupHistory
-	if next.Groups.Name == "" || tx.state.Level() < command.Level15 {
+	if next.Groups.Name == "" || tx.state.Level() < levels.V0_41 {
 		return
 	}
 	// The scopes and the application at the identity provider decide which claims are sent.

@@ -5,13 +5,14 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // newLedgerWithUnverifiedMember returns a ledger in which user 1 has joined the group "staff" by signing in through an
 // account that was imported with an unverified email address.
 func newLedgerWithUnverifiedMember(t *testing.T) *ledger {
 	l := newUnverifiedEmailLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level13})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.replaceGroupClaim(directory.GroupClaim{Name: "groups"})
 	signIn := l.signInCommand(1, 5)
 	signIn.GroupStatus = directory.GroupsChanged

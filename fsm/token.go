@@ -125,7 +125,7 @@ func revokeToken(tx *txn, o *state.Organization, r *command.RevokeToken) (comman
 	tx.state.RetireToken(o, token, directory.CredentialRevoked)
 	tx.state.EnforceAgentRulesIfSyncEnded(o)
 	name := ""
-	if tx.state.Level() >= command.Level12 {
+	if tx.state.Level() >= levels.V0_19 {
 		name = token.Name
 	}
 	tx.audit("token.revoked", string(r.ID), name)

@@ -27,7 +27,7 @@ func recordHistory(t *testing.T, seed uint64, length int) history {
 	gen.favorConnections = seed >= 5 && seed < 8
 	for i := range length {
 		if seed >= 8 && i == length/5 { // raise the level midway, so that existing data is migrated
-			gen.level = []uint64{command.Level4, levels.V0_5, levels.Max}[seed%3]
+			gen.level = []uint64{levels.V0_5, levels.V0_5, levels.Max}[seed%3]
 		}
 		data, _ := gen.nextEntry(f.View())
 		h.entries = append(h.entries, data)

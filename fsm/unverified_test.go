@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	format "domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -14,7 +15,7 @@ import (
 // identity links. Only one link is marked as unverified, and the user has signed in through that link.
 func newUnverifiedEmailLedger(t *testing.T) *ledger {
 	l := newLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level10})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_19})
 	l.withAcme(0)
 	l.mustApply("acme", &command.PutConnection{
 		ID: "other", Issuer: "https://other.example", ClientID: "client",

@@ -88,7 +88,7 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 		event, detail = "user.replaced", "took the place of "+strings.Join(ids, ", ")
 	case user.Source == directory.SourceJIT:
 		event, detail = "user.created", "at the first sign-in"
-	case user.Source == directory.SourceInvited && tx.state.Level() >= command.Level6:
+	case user.Source == directory.SourceInvited && tx.state.Level() >= levels.V0_11:
 		event = "user.invited"
 	default:
 		return
@@ -140,7 +140,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	tx.bindProvisionedUser(o, next)
 	tx.releaseFormerNames(o, old)
 	tx.subject = userSyncSubject(next, u.Attributes)
-	if next.Source == directory.SourceInvited && next.Email() != old.Email() && tx.state.Level() >= command.Level15 {
+	if next.Source == directory.SourceInvited && next.Email() != old.Email() && tx.state.Level() >= levels.V0_41 {
 		tx.state.DeleteSessionsOf(o, old.Number, nil) // the previous email address may belong to someone else
 	}
 	if old.Active && !next.Active {

@@ -76,7 +76,7 @@ func TestChangeUserEmail_locksOutOldAddress(t *testing.T) {
 
 func TestReplaceUser_endsSessionsIfAnInvitedUsersAddressChanges(t *testing.T) {
 	l := newEmailChangeLedger(t)
-	l.mustApply("", &command.RaiseLevel{Level: command.Level15})
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_41})
 	session := l.signInCommand(0, 0)
 	session.User = "ada"
 	l.mustApply("acme", session)

@@ -16,7 +16,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	}
 	newest := directory.HoldResolved
 	switch level := tx.state.Level(); {
-	case level < command.Level11:
+	case level < levels.V0_19:
 		newest = directory.OrganizationMoved
 	case level < levels.V0_42:
 		newest = directory.ConnectionRequestSubmittedEvent
@@ -24,7 +24,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 	if refusal := asRefusal(next.ValidateWithEventsUpTo(newest)); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < command.Level7 {
+	if next.Organization == "" && next.SubscribesToLogs() && tx.state.Level() < levels.V0_11 {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "types",
 			"only an organization's webhooks can receive log events")
 	}
@@ -104,7 +104,7 @@ func ackWebhook(tx *txn, w *command.AckWebhook) (command.Result, *directory.Erro
 	next := *old
 	next.WebhookProgress = old.WithAttempts(w.Cursor, w.Failing, w.Attempts)
 	next.Resume = w.Resume
-	if tx.state.Level() >= command.Level6 && !next.Paused &&
+	if tx.state.Level() >= levels.V0_11 && !next.Paused &&
 		slices.ContainsFunc(w.Attempts, func(d directory.Delivery) bool { return d.IsGone() }) {
 		next.Paused = true
 		next.Gone = tx.now
@@ -138,9 +138,7 @@ func requireSnapshots(tx *txn) {
 	for _, old := range slices.Collect(tx.state.Webhooks()) {
 		next := *old
 		next.WebhookProgress, next.Modified = old.WithAttempts(old.Cursor.WithSnapshotDue(), 0, nil), tx.now
-		if tx.state.Level() >= command.Level18 {
-			next.Version = tx.seq // A replay that has read the unmarked cursor must not overwrite the mark.
-		}
+		next.Version = tx.seq // A replay that has read the unmarked cursor must not overwrite the mark.
 		state.Webhooks.Put(tx.state, &next)
 	}
 }

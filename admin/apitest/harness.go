@@ -170,7 +170,8 @@ func NewDeps(t testing.TB, h *Harness) admin.Deps {
 		Operator: h.Cluster, Keyring: h.Keyring, Identity: admintest.Identity,
 		Region: directory.Region{ID: "us", Name: "United States", URL: "https://us.example.com"},
 		Egress: egress.New(egress.Config{AllowLoopback: true, AllowHTTP: true, BeforeConnect: egresstest.AllowLoopbackOnly(t)}),
-		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, TryStep: fsm.DryRunImportStep, LocksOut: oidc.WouldLockOut,
+		NewID:  seal.NewID, Now: h.Ledger.Now, Try: fsm.DryRun, TryStep: fsm.DryRunImportStep, Migrate: fsm.Migrate,
+		LocksOut:       oidc.WouldLockOut,
 		RejectsSecrets: func(_ context.Context, c *directory.Connection) (newest, all bool) { return h.RejectsSecrets(c) },
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -118,6 +119,9 @@ const startOverHint = "to start over, unfreeze the organization in the source cl
 // checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
 // bring back erased or revoked data.
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *archiveIndex) error {
+	if err := levels.CheckReleased(x.Level); err != nil {
+		return conflictErrorf("%s", err)
+	}
 	created := directory.Time(x.Created.UnixMicro())
 	o, exists := view.Organization(id)
 	switch move, tombstone := view.LatestMove(id), view.Tombstone(id); {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -540,12 +539,25 @@ func TestArchive_golden(t *testing.T) {
 		two := destination()
 		two.Keyring = two.Keyring.WithNewActiveKey()
 		want := fullDescription
-		if regexp.MustCompile(`level-(7|8|9|10)\.`).MatchString(file) { // these levels have no machine clients
+		if strings.HasSuffix(file, "level-8.archive") { // v0.11 has no machine clients
 			want = strings.Replace(want, "credentials true", "credentials false", 1)
 		}
 		if _, err := two.importArchive(parseEnvelopes(must(os.ReadFile(file)))); err != nil || two.describe() != want {
 			t.Errorf("%s: %v; %s", file, err, two.describe())
 		}
+	}
+}
+
+func TestImport_refusesArchiveOfLevelBetweenReleases(t *testing.T) {
+	two := newCluster(t, "us", "two")
+	wantError(t, "run v0.42 first")(nil, two.checkImportable(two.log.FSM.View(), acme, &archiveIndex{Level: 20}))
+}
+
+func TestTasks_nameTheIssuerIfTheSignInPageHasItsOwnHost(t *testing.T) {
+	us, eu := newSourceCluster(t, 0), newCluster(t, "eu", "two")
+	eu.Region.LoginURL = "https://login.example.com/login"
+	if tasks := us.moveTo(eu).Tasks; !slices.ContainsFunc(tasks, func(task api.MoveTask) bool { return task.Value == "https://eu.example.com/oidc" }) {
+		t.Errorf("no task has the issuer: %+v", tasks)
 	}
 }
 

@@ -43,9 +43,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 		all[i].BeforeMove = true
 	}
 	add(from.URL == to.URL, "operator", "Route this address to the new cluster.", to.SCIMBase(id))
-	// Released versions return this value. It is not the issuer if the sign-in page has its own host.
-	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.",
-		to.Origin()+directory.PathIssuer)
+	add(true, "operator", "Let applications sign people in at the new cluster, and read its events.", to.Issuer())
 	for application := range view.Applications() {
 		add(slices.Contains(application.Organizations, string(id)) && !arrived, "operator",
 			"Allow the organization to use this application in the new cluster.", application.Name)

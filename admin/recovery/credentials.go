@@ -44,7 +44,7 @@ func (p *planner) restoreCredentials() {
 	for old := range p.then.region.KeysOf(id) {
 		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
 			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
-				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old, p.now.region.Level()),
+				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old),
 			}).requireOptIn(reason))
 		}
 	}

@@ -28,7 +28,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call) error {
 		if err != nil {
 			return err
 		}
-		if s.Backups == nil || view.QuietSince() != 0 || view.Level() < command.Level10 {
+		if s.Backups == nil || view.QuietSince() != 0 {
 			_, err := s.Propose(ctx, call, &command.DeleteOrganization{})
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -255,17 +257,39 @@ func TestRecover_keepsSecurityChangesIfCopyIsMissing(t *testing.T) {
 	}
 }
 
-func TestRecover_requiresOptInForSensitiveItemsAtLevel9(t *testing.T) {
-	w := newWorldAtLevel(t, command.Level9)
+func TestRecover_requiresOptInForSensitiveItemsDeletedByV0_11(t *testing.T) {
+	w := newWorldAtLevel(t, levels.V0_11)
 	w.changeWebhook(func(h *command.PutWebhook) { h.Attributes = []string{"title"} })
 	before, name := w.describeState(), w.takeBackup()
-	if w.deleteOrganization(); len(w.savedCopyPaths()) != 0 {
-		t.Errorf("unexpected copies: %q", w.savedCopyPaths())
-	}
+	w.MustApply(acme, &command.DeleteOrganization{})
+	w.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	done := w.restore(api.Recovery{Backup: name})
 	w.wantHeldBack(done, "cat", "entra", "hook", "sign_in.require_sso", "withheld_attributes:title")
 	w.restore(api.Recovery{Backup: name, ExtraIDs: heldBackIDs(done)})
 	w.wantState(before)
+}
+
+// The backup is migrated, but v0.5 did not record who was erased after it.
+func TestRecover_rejectsBackupFromBeforeErasureRecords(t *testing.T) {
+	w := newWorldAtLevel(t, levels.V0_5)
+	name := w.takeBackup()
+	w.MustApply(acme, &command.DeleteUser{ID: "bob", Erase: true})
+	w.MustApply("", &command.RaiseLevel{Level: levels.Max})
+	w.MustApply(acme, &command.DeleteOrganization{})
+	if _, err := w.runRecovery(t.Context(), asOperator, api.Recovery{Backup: name}); !strings.Contains(fmt.Sprint(err), "may contain erased users") {
+		t.Errorf("recover returned %v", err)
+	}
+}
+
+// The nodes of the previous release could not read an archive of a newer level.
+func TestRecover_recreatesOrganizationFromOldBackupDuringRollingUpgrade(t *testing.T) {
+	w := newWorldAtLevel(t, levels.V0_19)
+	name := w.takeBackup()
+	w.MustApply("", &command.RaiseLevel{Level: levels.Previous})
+	w.MustApply(acme, &command.DeleteOrganization{})
+	if w.restore(api.Recovery{Backup: name}); !w.user("bob").Active {
+		t.Error("the user was not restored")
+	}
 }
 
 func TestRecover_failsIfCopyIsUnreadable(t *testing.T) {

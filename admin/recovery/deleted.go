@@ -122,7 +122,7 @@ func (r *recovery) recreateOrganization(
 		state.Webhooks.Put(fork, &next)
 	}
 	draftView := fork.Publish()
-	parts, now, err := r.stageArchive(ctx, orgView{o, draftView}, now)
+	parts, now, err := r.stageArchive(ctx, orgView{Organization: o, region: draftView}, now)
 	if err != nil || r.result.Remaining > 0 {
 		return now, err
 	}
@@ -132,7 +132,7 @@ func (r *recovery) recreateOrganization(
 	}
 	here := directory.Cluster{Region: directory.Region{ID: now.Identity().Region}, ID: now.Identity().Cluster}
 	arrive := &command.Arrive{
-		Reason: directory.ArrivalRestored, From: here, Parts: parts, WithoutCopy: r.copy == "" && now.Level() >= command.Level15,
+		Reason: directory.ArrivalRestored, From: here, Parts: parts, WithoutCopy: r.copy == "",
 	}
 	if now, err = r.commit(ctx, now, arrive); err != nil {
 		return nil, err
@@ -275,7 +275,7 @@ func dropMissingRolesAndPlan(fork *state.State, o *state.Organization, now *stat
 			fork.DropGrant(o, grant)
 		}
 	}
-	if rules := dropInvalidMappings(o.Rules().Settings(), orgView{o, now}); !rules.Equivalent(o.Rules().Settings()) {
+	if rules := dropInvalidMappings(o.Rules().Settings(), orgView{Organization: o, region: now}); !rules.Equivalent(o.Rules().Settings()) {
 		rules.Version = fork.NextSeq()
 		o.PutAccess(&rules)
 	}

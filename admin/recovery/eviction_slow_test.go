@@ -15,13 +15,12 @@ import (
 	"domicile/internal/api"
 )
 
-// keepMinimumOfAuditRows makes every level keep the same number of audit rows.
+// keepMinimumOfAuditRows shortens the retention, so that fewer changes evict a row.
 func (w *world) keepMinimumOfAuditRows() {
-	if settings := w.view().Settings(); w.view().Level() >= command.Level17 {
-		fields := command.SettingsFields(settings.SettingsFields)
-		fields.AuditDays = -1
-		w.MustApply("", &command.PutSettings{ExpectVersion: settings.Version, SettingsFields: fields})
-	}
+	settings := w.view().Settings()
+	fields := command.SettingsFields(settings.SettingsFields)
+	fields.AuditDays = -1
+	w.MustApply("", &command.PutSettings{ExpectVersion: settings.Version, SettingsFields: fields})
 }
 
 // evictSettingsRows makes enough changes to evict every earlier audit row that is not about a user. They cause no events.

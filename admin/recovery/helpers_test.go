@@ -100,7 +100,7 @@ func (w *world) user(id directory.ResourceID) *directory.User {
 }
 
 func (w *world) role(id directory.ResourceID) directory.RoleID {
-	return deriveUserAccess(orgView{w.organization(), w.view()}, id).Role
+	return deriveUserAccess(orgView{Organization: w.organization(), region: w.view()}, id).Role
 }
 
 func (w *world) connection() *directory.Connection {

@@ -16,6 +16,8 @@ import (
 type orgView struct {
 	*state.Organization
 	region *state.View
+	// storedLevel is the level at which a backup was written. No migration can supply the facts that it did not record.
+	storedLevel uint64
 }
 
 // planner computes the steps that return an organization to its state in a backup. Each step is based on the result of
@@ -73,8 +75,6 @@ func (p *planner) includesPart(part string) bool {
 	return len(p.parts) == 0 || slices.Contains(p.parts, part)
 }
 
-func (p *planner) supportsLevel10() bool { return p.now.region.Level() >= command.Level10 }
-
 func (p *planner) applyStep(s step) {
 	s.Part = p.part
 	p.now = p.apply(p.now, s)
@@ -124,7 +124,7 @@ func (p *planner) restoreSchemas() {
 		if current.Version == 0 {
 			s.Change = changeRestore
 		}
-		// From level 10 on, the ledger does not allow a schema to shrink. If the current schema is larger than the
+		// From v0.19 on, the ledger does not allow a schema to shrink. If the current schema is larger than the
 		// backup's, skip the step instead of failing.
 		if refusal := directory.ValidateSchemaChange(current.Document, old.Document); refusal != nil {
 			s.payload, s.Reason = nil, refusal.Detail
@@ -172,7 +172,7 @@ func (p *planner) restoreTeam(old *directory.Team) {
 	}
 	s := newStep(changeRevert, old.ID, old.Name, &command.PutTeam{
 		ID: old.ID, ExpectVersion: orZero(current, exists).Version, TeamFields: old.TeamFields, NameKey: old.NameKey,
-		ShareName: p.supportsLevel10() && !p.wasNameTakenSinceBackup(old),
+		ShareName: !p.wasNameTakenSinceBackup(old),
 	})
 	if !exists {
 		s.Change = changeRestore
@@ -266,7 +266,7 @@ func dropInvalidMappings(old *directory.AccessSettings, now orgView) directory.A
 	}
 	next.Manual.Teams = slices.DeleteFunc(slices.Clone(next.Manual.Teams), func(m directory.GroupTeam) bool {
 		_, stored := now.StoredTeam(m.Team)
-		return !stored && (now.region.Level() < command.Level18 || !isDerivedFromGroup(now, m.Team))
+		return !stored && !isDerivedFromGroup(now, m.Team)
 	})
 	return next
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 )
 
@@ -23,7 +22,7 @@ func comparePrecedence(a, b *directory.Connection) int {
 // restoredCreationTime returns the creation time for a deleted connection, or 0 if it returns as the newest.
 func (p *planner) restoredCreationTime(old *directory.Connection) directory.Time {
 	// The IDs of a connection's groups depend on its creation time.
-	if providesGroups(p.then, old) || p.now.region.Level() >= command.Level13 && !p.wouldOvertake(old) {
+	if providesGroups(p.then, old) || !p.wouldOvertake(old) {
 		return old.Created
 	}
 	return 0

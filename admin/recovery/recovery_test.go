@@ -52,7 +52,7 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 		Open:     func(r io.Reader) (io.Reader, error) { return r, nil },
 	}
 	w.Service = &Service{
-		Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Backups: store, Now: w.Clock.Now,
+		Ledger: ledger.Ledger{Proposer: w.Ledger, Viewer: w.Ledger, Try: fsm.DryRun}, Migrate: fsm.Migrate, Backups: store, Now: w.Clock.Now,
 	}
 	w.Logger = slog.New(slog.DiscardHandler)
 	w.Stop(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
@@ -96,7 +96,9 @@ func newWorldAtLevel(t *testing.T, level uint64) *world {
 		&command.CreateToken{Tokens: []command.NewToken{{ID: "token", Hash: directory.Hash{1}, Name: "Entra"}}},
 		&command.CreateSCIMClient{ID: "client", Name: "Okta", SecretHash: directory.Hash{2}},
 	} {
-		w.MustApply(acme, p)
+		if p.Kind().Level() <= level {
+			w.MustApply(acme, p)
+		}
 	}
 	return w
 }

@@ -104,7 +104,7 @@ func (r *recovery) run(ctx context.Context) error {
 		r.result.Lose = difference.Lose
 		r.result.UndoAlso = r.collectUndoIDs(before, after)
 	}
-	if !r.preview && len(r.touched) > 0 && view.Level() >= command.Level12 {
+	if !r.preview && len(r.touched) > 0 {
 		// The steps have been applied and audited, so a missing summary must not fail the request and lose its undo backup.
 		if _, err := s.ProposeCommand(ctx, r.newCommand(&command.NoteRecovery{Backup: r.result.Backup.Name})); err != nil {
 			s.Logger.WarnContext(ctx, "cannot record the restore in the audit log", "error", err)
@@ -377,7 +377,7 @@ func (r *recovery) findOrgOrFallback(view *state.View, fallback orgView) (orgVie
 	if err != nil {
 		return fallback, err
 	}
-	return orgView{o, view}, nil
+	return orgView{Organization: o, region: view}, nil
 }
 
 func (r *recovery) recordStep(step api.RecoveryStep, outcome, reason string) {

@@ -11,6 +11,7 @@ import (
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/seal"
 )
@@ -171,9 +172,10 @@ func TestRecover_restoresRemovedDomainOnlyIfSelected(t *testing.T) {
 }
 
 func TestRecover_keepsAttributesAddedToSchema(t *testing.T) {
-	for _, level := range []uint64{command.Level9, command.Level10} {
+	for _, level := range []uint64{levels.V0_11, levels.Max} {
 		w := newWorldAtLevel(t, level)
 		name := w.takeBackup()
+		w.MustApply("", &command.RaiseLevel{Level: levels.Max})
 		old, _ := w.organization().Schema("urn:acme:badge")
 		w.MustApply(acme, &command.PutSchema{
 			URN: old.URN, ExpectVersion: old.Version, Resource: "User",

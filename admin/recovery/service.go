@@ -26,12 +26,16 @@ type Service struct {
 	Backups *backup.Store // nil if backups are disabled
 	Take    backup.WriteFunc
 	Write   func(io.Writer, *state.View) error // writes a view in the backup format
+	Migrate MigrateFunc
 	Now     func() time.Time
 	Logger  *slog.Logger
 
 	mu    sync.Mutex
 	cache []*backupRead // guarded by mu
 }
+
+// MigrateFunc brings a view of a backup to the given level. See fsm.Migrate.
+type MigrateFunc = func(backup *state.View, level uint64) *state.View
 
 // backupRead is a pending or completed read of one organization from a backup. It is cached for subsequent requests,
 // because large backups are slow to read.
@@ -116,8 +120,8 @@ func (s *Service) findBackup(ctx context.Context, wanted string) (backup.Backup,
 	return found[i], nil
 }
 
-// readOrganization reads an organization from a backup. If ctx is done first, it returns an error that asks the caller
-// to retry.
+// readOrganization reads an organization from a backup, and migrates it to the region's level. If ctx is done first, it returns an
+// error that asks the caller to retry.
 func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name string) (orgView, error) {
 	read := s.startRead(from, name)
 	select {
@@ -138,8 +142,13 @@ func (s *Service) readOrganization(ctx context.Context, from backup.Backup, name
 		return orgView{}, directory.Errorf(directory.KindConflict, "backup",
 			"cannot read %s: %s; specify an older backup", from.Name, read.err)
 	}
-	for o := range read.view.Organizations() {
-		return orgView{Organization: o, region: read.view}, nil
+	now, err := s.Viewer.View(ctx, state.Local())
+	if err != nil {
+		return orgView{}, err
+	}
+	migrated := s.Migrate(read.view, now.Level())
+	for o := range migrated.Organizations() {
+		return orgView{Organization: o, region: migrated, storedLevel: read.view.Level()}, nil
 	}
 	return orgView{}, directory.Errorf(directory.KindNotFound, "backup", "the backup does not contain organization %s", name)
 }

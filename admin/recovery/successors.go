@@ -3,8 +3,8 @@ package recovery
 import (
 	"slices"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // A successor of a connection is any connection that has had its ID or has begun to serve one of its domains since the backup.
@@ -27,7 +27,7 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 		return reasonOvertakes
 	case !complete, p.hasAuditGap():
 		return reasonMayBeOutdated
-	case p.then.region.Level() < command.Level15 && p.mayHaveHadUnrecordedSuccessor(old, facts):
+	case p.then.storedLevel < levels.V0_41 && p.mayHaveHadUnrecordedSuccessor(old, facts):
 		return reasonMayBeOutdated
 	}
 	for _, fact := range facts {
@@ -48,7 +48,7 @@ func (p *planner) findReasonNotToRestore(old *directory.Connection) string {
 }
 
 // hasSuccessor reports whether a connection in the backup has a successor. Besides the facts, it checks who serves the domains
-// now, because there are no facts from below level 15.
+// now, because there are no facts from before v0.41.
 func (p *planner) hasSuccessor(old *directory.Connection, facts []*directory.ConnectionFact) bool {
 	domains := old.Domains
 	if len(domains) == 0 {
@@ -89,7 +89,7 @@ func wasIDTaken(id directory.ConnectionID, facts []*directory.ConnectionFact) bo
 	})
 }
 
-// mayHaveHadUnrecordedSuccessor reports whether a successor may have come and gone between the backup and level 15. That is
+// mayHaveHadUnrecordedSuccessor reports whether a successor may have come and gone between the backup and the upgrade to v0.41. That is
 // possible if the audit log is incomplete, or shows more deletions than the backup and the facts explain.
 func (p *planner) mayHaveHadUnrecordedSuccessor(old *directory.Connection, facts []*directory.ConnectionFact) bool {
 	deletions := 0

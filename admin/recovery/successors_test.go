@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 )
 
@@ -126,13 +127,25 @@ func TestRecover_olderConnectionKeepsItsDomainsBesideOneThatProvidesGroups(t *te
 	}
 }
 
-func TestRecover_restoresOneOfTwoConnectionsWithoutDomainsBelowLevel13(t *testing.T) {
-	w := newWorldAtLevel(t, command.Level12)
+// The backup is migrated, but v0.19 did not record that another connection had replaced this one.
+func TestRecover_keepsOutConnectionWhoseSuccessorCameAndWentInV0_19(t *testing.T) {
+	w := newWorldAtLevel(t, levels.V0_19)
+	backup := w.takeBackup()
+	w.MustApply(acme, &command.DeleteConnection{ID: "entra"})
+	w.MustApply(acme, &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true})
+	w.MustApply(acme, &command.DeleteConnection{ID: "other"})
+	w.MustApply("", &command.RaiseLevel{Level: levels.Max})
+	w.wantHeldBack(w.restore(api.Recovery{Backup: backup}), "entra")
+}
+
+func TestRecover_restoresOneOfTwoConnectionsWithoutDomainsFromBackupOfV0_11(t *testing.T) {
+	w := newWorldAtLevel(t, levels.V0_11)
 	w.changeConnection(func(c *command.PutConnection) { c.Domains = nil })
 	w.Advance(time.Second)
 	w.MustApply(acme, &command.PutConnection{ID: "other", Issuer: "https://other.example", ClientID: "other", Enabled: true})
 	backup := w.takeBackup()
 	w.MustApply(acme, &command.DeleteConnection{ID: "other"})
+	w.MustApply("", &command.RaiseLevel{Level: levels.Max})
 	w.restore(api.Recovery{Backup: backup, ExtraIDs: []string{"other"}})
 	if _, ok := w.organization().Connection("other"); !ok {
 		t.Error("the connection was not restored")

@@ -116,7 +116,7 @@ func (p *planner) revertManualUserChanges() {
 		wasActivated := old != nil && !old.IsActiveAtSource() && user.IsActiveAtSource()
 		if wasActivated && (isManual || evicted) {
 			deactivation := newReplaceUserCommand(user, user, false)
-			deactivation.KeepInvitations = p.now.region.Level() >= command.Level15
+			deactivation.KeepInvitations = true
 			s := newUserStep(changeRevert, user, deactivation)
 			if !isManual {
 				s = s.requireOptIn("the audit log no longer shows whether the identity provider activated this user")
@@ -128,7 +128,7 @@ func (p *planner) revertManualUserChanges() {
 			continue
 		}
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
-			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: p.supportsLevel10(),
+			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: true,
 		})
 		if !deleted && current.Source != directory.SourceInvited {
 			// Require opt-in, because the identity provider cannot undo the deletion.

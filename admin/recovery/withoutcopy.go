@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -25,7 +25,7 @@ type draft struct {
 // checkBackupUsable returns an error unless the region has records of all erasures since the backup.
 func checkBackupUsable(then orgView, now *state.View, t *directory.Tombstone) error {
 	beforeArrival := then.region.Timestamp() < t.Arrived || then.region.Timestamp() == t.Arrived && then.IsTestCopy()
-	if t.Deleted == 0 || then.region.Level() < command.Level7 || beforeArrival || isOlderThanErasures(then, now) {
+	if t.Deleted == 0 || then.storedLevel < levels.V0_11 || beforeArrival || isOlderThanErasures(then, now) {
 		return directory.Errorf(directory.KindConflict, "backup",
 			"cannot restore the deleted organization from this backup, which may contain erased users; specify a newer backup")
 	}
@@ -86,7 +86,7 @@ func (d *draft) reconcileUsers() {
 			fork.ExcludeFromGoogleSync(o, user)
 			fork.DeleteUser(o, user)
 			fork.DeleteStaleCredentials(o, user.UserNameKey)
-			d.putDeletedUser(&directory.DeletedUser{
+			state.DeletedUsers.Put(o, &directory.DeletedUser{ // PutDeletedUser could evict a recent leaver.
 				Organization: t.Organization,
 				User:         user,
 				Groups:       groups,
@@ -121,17 +121,8 @@ func (d *draft) reconcileUsers() {
 	}
 }
 
-// putDeletedUser evicts nobody from level 16 on. The draft has the backup's level, whose limit could erase a recent leaver.
-func (d *draft) putDeletedUser(deleted *directory.DeletedUser) {
-	if d.now.Level() >= command.Level16 {
-		state.DeletedUsers.Put(d.o, deleted)
-	} else {
-		d.fork.PutDeletedUser(d.o, deleted)
-	}
-}
-
 // mayHaveOutdatedEmail reports whether a user's email address in the backup may now belong to someone else. Tombstones
-// written before level 10 do not record enough to tell. In that case, it returns true only for owners and
+// written before v0.19 do not record enough to tell. In that case, it returns true only for owners and
 // administrators.
 func (d *draft) mayHaveOutdatedEmail(user *directory.User) bool {
 	if user.Source != directory.SourceInvited && user.Source != directory.SourceJIT {

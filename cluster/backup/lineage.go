@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -24,7 +22,7 @@ type Header struct {
 // Lineage distinguishes a ledger from other ledgers with the same cluster ID.
 type Lineage struct {
 	// Founded is the time when the ledger was bootstrapped; see state.View.BootstrappedAt. It is zero if the ledger was
-	// upgraded from level 8 or below.
+	// upgraded from v0.11 or earlier.
 	Founded  time.Time
 	Restored bool // an operator restored the ledger and confirmed that the restore is not a test
 	// Since is the earliest time at which this ledger could have taken a backup. It is the bootstrap time if known, and
@@ -38,10 +36,6 @@ func ReadLineage(ctx context.Context, viewer state.Viewer) (Lineage, error) {
 	view, err := viewer.View(ctx, state.Confirmed())
 	if err != nil {
 		return Lineage{}, err
-	}
-	if view.Level() == levels.First {
-		return Lineage{}, directory.Unavailable(time.Second, nil,
-			"backups require ledger level 2 or higher; the level is raised only when all nodes are running")
 	}
 	l := Lineage{Seq: view.Seq()}
 	since := view.Timestamp()

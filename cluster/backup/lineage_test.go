@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"domicile/fsm/command"
-	"domicile/fsm/directory"
 	"domicile/fsm/fsmtest"
 	"domicile/fsm/levels"
 	"domicile/fsm/state"
@@ -398,9 +397,6 @@ func TestStore_timesOutIfLocationHangs(t *testing.T) {
 func TestReadLineage(t *testing.T) {
 	identity := state.Identity{Region: "eu", Cluster: "c1"}
 	ledger := fsmtest.New(t, identity, levels.First)
-	if _, err := ReadLineage(t.Context(), ledger); directory.KindOf(err) != directory.KindUnavailable {
-		t.Errorf("a ledger at level 1: %v", err)
-	}
 	if l, err := ReadLineage(t.Context(), fsmtest.New(t, identity, levels.V0_11)); err != nil ||
 		!l.Founded.IsZero() || l.Restored || l.Seq == 0 {
 		t.Errorf("an earlier release's ledger: %+v, %v", l, err)

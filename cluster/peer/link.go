@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -26,7 +27,7 @@ import (
 
 // The protocols that the listener serves. They are negotiated with ALPN.
 const (
-	ProtocolRaft  = "domicile-raft/1"  // Raft RPCs
+	ProtocolRaft  = "domicile-raft/26" // Raft RPCs; the number is the highest level that the release supports
 	ProtocolCall  = "domicile-call/1"  // calls between nodes; see frame.go
 	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/crashwatch.go
 )
@@ -69,6 +70,9 @@ type Config struct {
 	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the caller. Otherwise the
 	// caller is blocked, and receives the returned bytes as the response to its first call.
 	CheckBlocked func(from Address) []byte
+	// CheckRelease asks a peer for its release. It returns an error that wraps ErrOldRelease if the peer is too old. It is nil for
+	// a link that does not serve Raft.
+	CheckRelease func(context.Context, Address) error
 }
 
 // Link manages all of a node's connections to its peers. It has one listener and uses mutual TLS 1.3. Both ends verify
@@ -78,6 +82,7 @@ type Link struct {
 	book   *addressBook
 
 	certificates certificateState
+	oldRelease   atomic.Pointer[dialFailure] // the latest refusal of a peer for its release
 	warnings     logThrottle
 
 	streams chan net.Conn // Raft connections for the transport
@@ -152,7 +157,7 @@ func (l *Link) acceptLoop() {
 // handleConn authenticates the caller and passes the connection to the handler for its protocol.
 func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	config := l.config.Credentials.ServerConfig()
-	config.NextProtos = []string{ProtocolRaft, ProtocolCall, ProtocolWatch}
+	config.NextProtos = []string{ProtocolRaft, protocolRaftUpToV0_42, ProtocolCall, ProtocolWatch}
 	secure := tls.Server(conn, config)
 	from, err := l.serverHandshake(secure)
 	handshakeDone()
@@ -172,7 +177,11 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	l.RecordAddress(from)
 	l.book.recordRemoteIP(from, conn.RemoteAddr())
 	switch secure.ConnectionState().NegotiatedProtocol {
-	case ProtocolRaft:
+	case ProtocolRaft, protocolRaftUpToV0_42:
+		if l.checkRelease(context.Background(), secure, from) != nil {
+			_ = conn.Close()
+			return
+		}
 		select {
 		case l.streams <- secure:
 		case <-l.stopped:
@@ -335,9 +344,9 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 	if err != nil {
 		return nil, fmt.Errorf("dial peer: %w", err)
 	}
-	timeout := peerAckTimeout
+	timeout, offered := peerAckTimeout, []string{protocol}
 	if protocol == ProtocolRaft {
-		timeout = raftAckTimeout
+		timeout, offered = raftAckTimeout, append(offered, protocolRaftUpToV0_42)
 	}
 	tracked, err := l.track(conn, timeout)
 	if err != nil {
@@ -348,14 +357,14 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 		node = NodeName(to.ID)
 	}
 	config := l.config.Credentials.ClientConfig(node)
-	config.NextProtos = []string{protocol}
+	config.NextProtos = offered
 	secure := tls.Client(tracked, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		_ = tracked.Close()
 		l.recordFailure(to, err)
 		return nil, fmt.Errorf("TLS handshake with peer %s failed: %w", address, err)
 	}
-	if secure.ConnectionState().NegotiatedProtocol != protocol {
+	if !slices.Contains(offered, secure.ConnectionState().NegotiatedProtocol) {
 		_ = tracked.Close()
 		return nil, fmt.Errorf("peer %s does not support protocol %s", address, protocol)
 	}
@@ -534,6 +543,10 @@ func (s streamLayer) Dial(server raft.ServerAddress, timeout time.Duration) (net
 		defer cancel()
 		conn, err := s.Link.Dial(ctx, ProtocolRaft, to)
 		if err != nil {
+			return nil, err
+		}
+		if err := s.checkRelease(ctx, conn, to); err != nil {
+			_ = conn.NetConn().Close()
 			return nil, err
 		}
 		return conn, nil

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -45,7 +46,7 @@ func (p *PutTeam) fields(f wire.Fields) {
 	wire.Uint(f, &p.ExpectVersion)
 	wire.Text(f, &p.Name)
 	wire.Text(f, &p.NameKey)
-	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&p.ShareName) })
+	f.Later(levels.V0_19, func(f wire.Fields) { f.Bool(&p.ShareName) })
 }
 
 // DeleteTeam deletes a manually created team and its memberships.
@@ -99,5 +100,5 @@ func (p *PutAccess) fields(f wire.Fields) {
 	wire.Uint(f, &p.ExpectVersion)
 	record.AccessSettings(f, &p.Settings)
 	wire.TextList(f, &p.Convert)
-	f.Later(wire.Level18, func(f wire.Fields) { f.Bool(&p.KeepTeams) })
+	f.Later(levels.V0_41, func(f wire.Fields) { f.Bool(&p.KeepTeams) })
 }

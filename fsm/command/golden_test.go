@@ -19,6 +19,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -95,7 +96,7 @@ func TestKinds_haveUniqueNamesAndConsecutiveNumbers(t *testing.T) {
 		if slices.Contains(skippedKinds, want) {
 			want++
 		}
-		if int(kind) != want && kind.Level() <= uint64(len(releasedLevels.lastKind)) {
+		if int(kind) != want && kind.Level() <= levels.Previous {
 			t.Errorf("kind %d should be %d; released kinds are numbered consecutively", kind, want)
 		}
 		if name := kind.String(); names[name] || name == "" || strings.HasPrefix(name, "kind_") {

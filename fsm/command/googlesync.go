@@ -74,7 +74,7 @@ func (b *BeginGoogleRun) fields(f wire.Fields) {
 		f.Fixed(m.Key[:])
 		f.Bool(&m.Selected)
 		f.Bool(&m.Absent)
-		f.Later(wire.Level21, func(f wire.Fields) { f.Bool(&m.Excluded) })
+		f.Later(levels.V0_41, func(f wire.Fields) { f.Bool(&m.Excluded) })
 	})
 	f.Later(levels.V0_42, func(f wire.Fields) {
 		wire.List(f, &b.Bindings, record.GoogleBinding)

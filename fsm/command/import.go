@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -65,7 +66,7 @@ func (p *PutLink) fields(f wire.Fields) {
 	wire.Text(f, &p.Connection)
 	wire.Text(f, &p.Subject)
 	wire.Text(f, &p.User)
-	f.Later(wire.Level10, func(f wire.Fields) { f.Bool(&p.Unverified) })
+	f.Later(levels.V0_19, func(f wire.Fields) { f.Bool(&p.Unverified) })
 }
 
 // AddSignInGroups creates groups of a connection, and adds a user to them until the user's first sign-in through it.

@@ -29,46 +29,46 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
 			want = levels.V0_11
 		case p == reinvitationSample:
-			want = command.Level4
+			want = levels.V0_5
 		case p == googleExclusionSample:
-			want = command.Level21
+			want = levels.V0_41
 		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle,
 			slices.Contains(level24Samples, p) && p.Kind() == command.KindBeginGoogleRun:
-			want = command.Level20
+			want = levels.V0_41
 		case slices.Contains(level21Samples, p), slices.Contains(level22Samples, p), slices.Contains(level24Samples, p):
 			want = levels.First
 		case slices.Contains(level20Samples, p):
-			want = command.Level20
+			want = levels.V0_41
 		case slices.Contains(level19Samples, p):
-			want = command.Level19
+			want = levels.V0_41
 		case slices.Contains(level18Samples, p):
-			want = command.Level18
+			want = levels.V0_41
 		case slices.Contains(level17Samples, p):
-			want = command.Level17
+			want = levels.V0_41
 		case slices.Contains(level15Samples, p):
-			want = command.Level15
+			want = levels.V0_41
 		case slices.Contains(level13Samples, p):
-			want = command.Level13
+			want = levels.V0_19
 		case slices.Contains(level12Samples, p):
-			want = command.Level12
+			want = levels.V0_19
 		case slices.Contains(level11Samples, p):
-			want = command.Level11
+			want = levels.V0_19
 		case slices.Contains(level10Samples, p):
-			want = command.Level10
+			want = levels.V0_19
 		case slices.Contains(level9Samples, p):
-			want = command.Level9
+			want = levels.V0_19
 		case slices.Contains(level8Samples, p):
 			want = levels.V0_11
 		case slices.Contains(level7Samples, p), slices.Contains(level16Samples, p): // Level 16 added no fields.
-			want = command.Level7
+			want = levels.V0_11
 		case slices.Contains(level6Samples, p):
-			want = command.Level6
+			want = levels.V0_11
 		case slices.Contains(level5Samples, p):
 			want = levels.V0_5
 		case slices.Contains(level4Samples, p), slices.Contains(level14Samples, p), p == switchBackSample: // Level 14 added no fields.
-			want = command.Level4
+			want = levels.V0_5
 		case slices.Contains(level3Samples, p):
-			want = command.Level3
+			want = levels.V0_5
 		}
 		c := sampleCommand(p)
 		encoded, level := c.EncodeWithLevel()
@@ -86,69 +86,63 @@ var releasedLevels = struct {
 	appends  []string
 }{
 	map[uint64]command.Kind{
-		1: command.KindRenameUsers, 2: command.KindPinAlgorithm, 3: command.KindPinAlgorithm,
-		4: command.KindStepProvisioning, 5: command.KindAckWebhook, 6: command.KindEndQuiet, 7: command.KindReseal,
-		8: command.KindRotateRefresh, 9: command.KindKeepNode, 10: command.KindFreezeOrganization,
-		11: command.KindRecordTestSignIn, 12: command.KindNoteRecovery, 13: command.KindNoteRecovery,
-		14: command.KindNoteRecovery, 15: command.KindNoteRecovery, 16: command.KindNoteRecovery,
-		17: command.KindDropProviders, 18: command.KindRecordRejections, 19: command.KindPutLegacy, 20: command.KindReportGoogleRun,
-		21: command.KindReportGoogleRun, 22: command.KindReportGoogleRun, 23: command.KindReportGoogleRun,
-		24: command.KindReportGoogleRun, 25: command.KindOpenAssertedGrant,
+		levels.First: command.KindRenameUsers, levels.V0_2: command.KindPinAlgorithm, levels.V0_5: command.KindAckWebhook,
+		levels.V0_11: command.KindRotateRefresh, levels.V0_19: command.KindNoteRecovery, levels.V0_41: command.KindReportGoogleRun,
+		levels.V0_42: command.KindOpenAssertedGrant,
 	},
 	[]string{
-		"command.AckWebhook Level25", "command.AckWebhook Level6", "command.Arrive Level15", "command.BeginGoogleRun Level21",
-		"command.BeginGoogleRun Level25", "command.ConfirmPhone Level25", "command.CreateSCIMClient Level19",
-		"command.CreateToken Level25", "command.CreateUser Level10", "command.CreateUser Level11", "command.CreateUser Level4",
-		"command.DeleteLink Level15", "command.DeleteOrganization Level10", "command.DeleteUser Level10", "command.JoinSession Level25",
-		"command.JoinSession Level8", "command.MoveRoot Level25", "command.OpenLocalSession Level11", "command.OpenLocalSession Level25",
-		"command.OpenSession Level11", "command.OpenSession Level13", "command.OpenSession Level15", "command.OpenSession Level2",
-		"command.OpenSession Level25", "command.OpenSession Level3", "command.OrganizationFields Level2",
-		"command.OrganizationFields Level5", "command.PutAccess Level18", "command.PutApplication Level11",
-		"command.PutApplication Level19", "command.PutApplication Level3", "command.PutApplication Level8",
-		"command.PutConnection Level13", "command.PutConnection Level15", "command.PutConnection Level2",
-		"command.PutConnection Level25", "command.PutConnection Level3", "command.PutConnection Level6",
-		"command.PutConnectionRequest Level13", "command.PutConnectionRequest Level15", "command.PutConnectionRequest Level25",
-		"command.PutConnectionRequest Level3", "command.PutConnectionRequest Level4", "command.PutConnectionRequest Level6",
-		"command.PutLink Level10", "command.PutSettings Level11", "command.PutSettings Level17", "command.PutSettings Level3",
-		"command.PutSettings Level5", "command.PutTeam Level10", "command.PutWebhook Level25", "command.RecordRefusals Level25",
-		"command.RecordRefusals Level3", "command.ReplaceUser Level10", "command.ReplaceUser Level15", "command.ReplaceUser Level8",
-		"command.RestoreLoss Level6", "command.noteFields Level3", "record.Application Level11", "record.Application Level19",
-		"record.Application Level3", "record.Application Level8", "record.AuditRow Level6", "record.AuditRow Level7",
-		"record.Connection Level13", "record.Connection Level15", "record.Connection Level19", "record.Connection Level2",
-		"record.Connection Level25", "record.Connection Level3", "record.Connection Level6", "record.ConnectionRequest Level11",
-		"record.ConnectionRequest Level13", "record.ConnectionRequest Level15", "record.ConnectionRequest Level25",
-		"record.ConnectionRequest Level3", "record.ConnectionRequest Level4", "record.ConnectionRequest Level6",
-		"record.Delivery Level25", "record.Erased Level10", "record.EventRow Level8", "record.GoogleConsent Level25",
-		"record.GoogleReport Level25", "record.GoogleSelection Level25", "record.GoogleSync Level25", "record.Grant Level15",
-		"record.Grant Level6", "record.Imported Level10", "record.Invitation Level11", "record.KeyFields Level10",
-		"record.KeyFields Level8", "record.LaterApplicationFields Level25", "record.LaterOrganizationFields Level11",
-		"record.LaterOrganizationFields Level25", "record.LaterOrganizationFields Level8", "record.Link Level10", "record.Link Level15",
-		"record.Link Level25", "record.Move Level8", "record.RetiredCredential Level25", "record.SCIMClient Level19",
-		"record.SCIMClient Level25", "record.Session Level11", "record.Session Level2", "record.Session Level25",
-		"record.Session Level8", "record.Settings Level11", "record.Settings Level17", "record.Settings Level3",
-		"record.Settings Level5", "record.SignIn Level15", "record.SignIn Level25", "record.SignIn Level3", "record.SyncContact Level25",
-		"record.SyncRow Level25", "record.SyncRow Level3", "record.Token Level25", "record.Tombstone Level10",
-		"record.Tombstone Level25", "record.Webhook Level25", "record.Webhook Level6", "record.WebhookFields Level25",
-		"record.WebhookFields Level8", "record.laterUser Level10", "record.laterUser Level25", "state.groupFields Level13",
-		"state.groupFields Level4", "state.lossFields Level6", "state.organizationFields Level2", "state.organizationFields Level4",
-		"state.organizationFields Level5", "state.organizationFields Level6",
+		"command.AckWebhook V0_11", "command.AckWebhook V0_42", "command.Arrive V0_41", "command.BeginGoogleRun V0_41",
+		"command.BeginGoogleRun V0_42", "command.ConfirmPhone V0_42", "command.CreateSCIMClient V0_41", "command.CreateToken V0_42",
+		"command.CreateUser V0_19", "command.CreateUser V0_19", "command.CreateUser V0_5", "command.DeleteLink V0_41",
+		"command.DeleteOrganization V0_19", "command.DeleteUser V0_19", "command.JoinSession V0_11", "command.JoinSession V0_42",
+		"command.MoveRoot V0_42", "command.OpenLocalSession V0_19", "command.OpenLocalSession V0_42", "command.OpenSession V0_19",
+		"command.OpenSession V0_19", "command.OpenSession V0_2", "command.OpenSession V0_41", "command.OpenSession V0_42",
+		"command.OpenSession V0_5", "command.OrganizationFields V0_2", "command.OrganizationFields V0_5", "command.PutAccess V0_41",
+		"command.PutApplication V0_11", "command.PutApplication V0_19", "command.PutApplication V0_41", "command.PutApplication V0_5",
+		"command.PutConnection V0_11", "command.PutConnection V0_19", "command.PutConnection V0_2", "command.PutConnection V0_41",
+		"command.PutConnection V0_42", "command.PutConnection V0_5", "command.PutConnectionRequest V0_11",
+		"command.PutConnectionRequest V0_19", "command.PutConnectionRequest V0_41", "command.PutConnectionRequest V0_42",
+		"command.PutConnectionRequest V0_5", "command.PutConnectionRequest V0_5", "command.PutLink V0_19", "command.PutSettings V0_19",
+		"command.PutSettings V0_41", "command.PutSettings V0_5", "command.PutSettings V0_5", "command.PutTeam V0_19",
+		"command.PutWebhook V0_42", "command.RecordRefusals V0_42", "command.RecordRefusals V0_5", "command.ReplaceUser V0_11",
+		"command.ReplaceUser V0_19", "command.ReplaceUser V0_41", "command.RestoreLoss V0_11", "command.noteFields V0_5",
+		"record.Application V0_11", "record.Application V0_19", "record.Application V0_41", "record.Application V0_5",
+		"record.AuditRow V0_11", "record.AuditRow V0_11", "record.Connection V0_11", "record.Connection V0_19", "record.Connection V0_2",
+		"record.Connection V0_41", "record.Connection V0_41", "record.Connection V0_42", "record.Connection V0_5",
+		"record.ConnectionRequest V0_11", "record.ConnectionRequest V0_19", "record.ConnectionRequest V0_19",
+		"record.ConnectionRequest V0_41", "record.ConnectionRequest V0_42", "record.ConnectionRequest V0_5",
+		"record.ConnectionRequest V0_5", "record.Delivery V0_42", "record.Erased V0_19", "record.EventRow V0_11",
+		"record.GoogleConsent V0_42", "record.GoogleReport V0_42", "record.GoogleSelection V0_42", "record.GoogleSync V0_42",
+		"record.Grant V0_11", "record.Grant V0_41", "record.Imported V0_19", "record.Invitation V0_19", "record.KeyFields V0_11",
+		"record.KeyFields V0_19", "record.LaterApplicationFields V0_42", "record.LaterOrganizationFields V0_11",
+		"record.LaterOrganizationFields V0_19", "record.LaterOrganizationFields V0_42", "record.Link V0_19", "record.Link V0_41",
+		"record.Link V0_42", "record.Move V0_11", "record.RetiredCredential V0_42", "record.SCIMClient V0_41", "record.SCIMClient V0_42",
+		"record.Session V0_11", "record.Session V0_19", "record.Session V0_2", "record.Session V0_42", "record.Settings V0_19",
+		"record.Settings V0_41", "record.Settings V0_5", "record.Settings V0_5", "record.SignIn V0_41", "record.SignIn V0_42",
+		"record.SignIn V0_5", "record.SyncContact V0_42", "record.SyncRow V0_42", "record.SyncRow V0_5", "record.Token V0_42",
+		"record.Tombstone V0_19", "record.Tombstone V0_42", "record.Webhook V0_11", "record.Webhook V0_42", "record.WebhookFields V0_11",
+		"record.WebhookFields V0_42", "record.laterUser V0_19", "record.laterUser V0_42", "state.groupFields V0_19",
+		"state.groupFields V0_5", "state.lossFields V0_11", "state.organizationFields V0_11", "state.organizationFields V0_2",
+		"state.organizationFields V0_5", "state.organizationFields V0_5",
 	},
 }
 
+// openLevel is the name of the level that unreleased work shares.
+const openLevel = "V0_43"
+
 func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	for _, kind := range command.AllKinds() {
-		want := uint64(len(releasedLevels.lastKind)) + 1
-		for level := want - 1; level > 0; level-- {
-			if kind <= releasedLevels.lastKind[level] {
-				want = level
+		want := uint64(levels.Max)
+		for level, last := range releasedLevels.lastKind {
+			if kind <= last {
+				want = min(want, level)
 			}
 		}
-		if open := want > uint64(len(releasedLevels.lastKind)); kind.Level() < want || !open && kind.Level() != want {
+		if kind.Level() != want {
 			t.Errorf("kind %s has level %d, want %d; nodes of an older release halt on unknown kinds", kind, kind.Level(), want)
 		}
 	}
-	unreleased := fmt.Sprintf(" Level%d", len(releasedLevels.lastKind)+1)
-	got := slices.DeleteFunc(findLaterMethodCalls(t), func(call string) bool { return strings.HasSuffix(call, unreleased) })
+	got := slices.DeleteFunc(findLaterMethodCalls(t), func(call string) bool { return strings.HasSuffix(call, " "+openLevel) })
 	if !slices.Equal(got, releasedLevels.appends) {
 		t.Errorf("fields are appended at released levels by %q, want %q; new fields need an unreleased level", got,
 			releasedLevels.appends)

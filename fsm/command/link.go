@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -23,7 +24,7 @@ func (d *DeleteLink) fields(f wire.Fields) {
 	wire.Text(f, &d.Connection)
 	wire.Text(f, &d.Issuer)
 	wire.Text(f, &d.Subject)
-	f.Later(wire.Level15, func(f wire.Fields) {
+	f.Later(levels.V0_41, func(f wire.Fields) {
 		f.Bool(&d.All)
 		wire.Text(f, &d.User)
 	})

@@ -16,7 +16,7 @@ func noteFields(f wire.Fields, n *directory.SyncNote) {
 	wire.Text(f, &n.Operations)
 	wire.TextList(f, &n.Changes)
 	wire.TextList(f, &n.Quirks)
-	f.Later(wire.Level3, func(f wire.Fields) { wire.TextList(f, &n.Ignored) })
+	f.Later(levels.V0_5, func(f wire.Fields) { wire.TextList(f, &n.Ignored) })
 }
 
 // writeNote writes a command's note with a length prefix. A nil note is written as length zero.
@@ -76,7 +76,7 @@ func (n *MarkNotified) fields(f wire.Fields) { wire.Uint(f, &n.Failures) }
 // Reason, Reference, More, Connection, User, Email, Agent, Address, Measures, Rule and Details. The ledger sets the others.
 //
 // The At field is clamped so that it is neither in the future nor older than directory.MaxRefusalAge. Rows about users
-// who no longer exist are skipped. Below level 6, Email is cleared unless it belongs to the root user or a break-glass
+// who no longer exist are skipped. Before v0.11, Email is cleared unless it belongs to the root user or a break-glass
 // account.
 //
 // The command fails with KindTooLarge if it has more than directory.MaxRefusalBatch rows, and with KindInvalid if a row
@@ -96,7 +96,7 @@ func (r *RecordRefusals) fields(f wire.Fields) {
 		wire.Text(f, &row.Email)
 		wire.Text(f, &row.Agent)
 		wire.Text(f, &row.Address)
-		f.Later(wire.Level3, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.Text(f, &row.Measures)
 			f.Later(levels.V0_42, func(f wire.Fields) {
 				wire.Uint(f, &row.Rule)

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -17,7 +18,7 @@ func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }
 func (r *RestoreLoss) fields(f wire.Fields) {
 	wire.Uint(f, &r.Loss)
 	wire.TextList(f, &r.Users)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.UintList(f, &r.Selector.Groups)
 		wire.Int(f, &r.Selector.From)
 		wire.Int(f, &r.Selector.Until)

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -75,5 +76,5 @@ func (cmd *Arrive) fields(f wire.Fields) {
 	wire.Text(f, &cmd.Slug)
 	wire.List(f, &cmd.Parts, func(f wire.Fields, id *directory.PartID) { f.Fixed(id[:]) })
 	wire.List(f, &cmd.Secrets, resealedSecretFields)
-	f.Later(wire.Level15, func(f wire.Fields) { f.Bool(&cmd.WithoutCopy) })
+	f.Later(levels.V0_41, func(f wire.Fields) { f.Bool(&cmd.WithoutCopy) })
 }

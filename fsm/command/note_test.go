@@ -6,15 +6,16 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
-// A note requires level 3 only if its Ignored field is set.
-func TestSyncNote_ignoredFieldRequiresLevel3(t *testing.T) {
+// A note requires the level of v0.5 only if its Ignored field is set.
+func TestSyncNote_ignoredFieldRequiresV0_5(t *testing.T) {
 	c := sampleCommand(&command.DeleteUser{ID: "user-1"})
 	_, without := c.EncodeWithLevel()
 	c.Note = &directory.SyncNote{Method: directory.SyncPost, Ignored: []string{"shoeSize", `members[value eq "7"]`}}
 	encoded, with := c.EncodeWithLevel()
-	if without >= command.Level3 || with != command.Level3 {
+	if without >= levels.V0_5 || with != levels.V0_5 {
 		t.Errorf("level is %d without LeftOut and %d with it", without, with)
 	}
 	decoded, err := command.Decode(string(encoded))

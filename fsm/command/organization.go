@@ -72,7 +72,7 @@ type DeleteOrganization struct {
 
 func (*DeleteOrganization) Kind() Kind { return KindDeleteOrganization }
 func (d *DeleteOrganization) fields(f wire.Fields) {
-	f.Later(wire.Level10, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		wire.Text(f, &d.Copy)
 		wire.Uint(f, &d.Frozen)
 	})

@@ -58,7 +58,7 @@ type SettingsFields struct {
 
 // PutSettings replaces the region's settings. The command has no organization.
 type PutSettings struct {
-	ExpectVersion uint64 // 0 if no settings have been saved yet (below level 3, 0 matches any version)
+	ExpectVersion uint64 // 0 if no settings have been saved yet (before v0.5, 0 matches any version)
 	SettingsFields
 }
 
@@ -74,14 +74,14 @@ func (p *PutSettings) fields(f wire.Fields) {
 	wire.Uint(f, &p.NewSCIM)
 	f.Bool(&p.SCIMWithoutSignIn)
 	wire.Int(f, &p.RequestRate)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.UintList(f, &p.ProviderPorts)
 		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.Uint(f, &p.EventDays)
 			wire.Uint(f, &p.EventMegabytes)
-			f.Later(wire.Level11, func(f wire.Fields) {
+			f.Later(levels.V0_19, func(f wire.Fields) {
 				f.Bool(&p.AutoActivate)
-				f.Later(wire.Level17, func(f wire.Fields) {
+				f.Later(levels.V0_41, func(f wire.Fields) {
 					wire.Int(f, &p.AuditDays)
 					wire.Int(f, &p.SignInDays)
 				})

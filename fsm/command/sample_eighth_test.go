@@ -3,7 +3,6 @@ package command_test
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/seal"
 )
 
@@ -15,7 +14,6 @@ var importedFields = command.UserFields{
 
 // level8Samples contains the command that raises the level to 8, and the samples that require that level.
 var level8Samples = []command.Payload{
-	&command.RaiseLevel{Level: levels.V0_11},
 	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{
 		Name: "Desktop", RedirectURIs: []string{"com.example.app:/callback"}, Algorithm: "RS256", RefreshTokens: true,
 		Attributes: []string{"title"},

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// autoActivatedRequest needs no review. It has no fields of level 11.
+// autoActivatedRequest needs no review. It has no newer fields.
 var autoActivatedRequest = &command.PutConnectionRequest{
 	ID: "request-1", Connection: "connection-11", ConnectionRequestChoices: directory.ConnectionRequestChoices{
 		Issuer: "https://first.example", ClientID: "client", Domains: []string{"new.example"},
@@ -15,7 +15,6 @@ var autoActivatedRequest = &command.PutConnectionRequest{
 
 // level11Samples contains the command that raises the level to 11, and the samples that require that level.
 var level11Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level11},
 	&command.PutApplication{ID: "application-1", SecretHash: sampleHash(15), ApplicationFields: directory.ApplicationFields{
 		Name: "Git", RedirectURIs: []string{"https://git.example/callback"}, PKCEOptional: true, OmitTeams: true,
 	}},

@@ -21,7 +21,6 @@ var optionSettings = func() directory.ConnectionSettings {
 
 // level15Samples contains the command that raises the level to 15, and the samples that require that level.
 var level15Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level15},
 	newLinkingSignIn(4, "name:p1", command.LinkUpdate{
 		UserVersion: 4, Evidence: directory.EvidenceEmail, Continues: "address:jo@acme.example",
 		Account: directory.Account{Recorded: true, Source: directory.SourceNameID, Qualifier: "A", Email: "jo.lee@acme.example", Name: "Jo"},

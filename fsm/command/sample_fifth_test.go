@@ -3,12 +3,10 @@ package command_test
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // level5Samples contains the command that raises the level to 5, and the samples that require that level.
 var level5Samples = []command.Payload{
-	&command.RaiseLevel{Level: levels.V0_5},
 	&command.CreateKey{ID: "key-1", Hash: sampleHash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,
 	}},

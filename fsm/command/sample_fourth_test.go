@@ -7,7 +7,6 @@ import (
 
 // level4Samples contains the command that raises the level to 4, and the samples that require that level.
 var level4Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level4},
 	&command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing", Description: "Sees invoices"}},
 	&command.PutTeam{ID: "team-1", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments"},
 	&command.PutTeam{ID: "team-2", TeamFields: directory.TeamFields{Name: "Support"}, NameKey: "support"},

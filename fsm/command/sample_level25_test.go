@@ -3,7 +3,6 @@ package command_test
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 func sampleProfile(name, externalID string, active bool) *command.UserFields {
@@ -20,7 +19,7 @@ func sampleHeldAccount(subject string) directory.HeldAccount {
 	}
 }
 
-// reusedRecordSamples give the leaver of level 21 another externalId twice. They need no level.
+// reusedRecordSamples give the leaver of level21Samples another externalId twice. They need no level.
 var reusedRecordSamples = []command.Payload{
 	&command.ReplaceUser{ID: "leaver", UserFields: *sampleProfile("dan@acme.example", "1", false)},
 	&command.ReplaceUser{ID: "leaver", UserFields: *sampleProfile("dan@acme.example", "2", true)},
@@ -28,7 +27,6 @@ var reusedRecordSamples = []command.Payload{
 }
 
 var level25Samples = []command.Payload{
-	&command.RaiseLevel{Level: levels.V0_42},
 	&command.BlockUser{ID: "leaver", Blocked: true},
 	&command.ConfirmUser{ID: "leaver"},
 	&command.ConfirmUser{ID: "leaver", NewID: "hire"},

@@ -1,9 +1,10 @@
 package command_test
 
-import "domicile/fsm/command"
+import (
+	"domicile/fsm/command"
+)
 
 // level9Samples contains the command that raises the level to 9, and the samples that require that level.
 var level9Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level9},
 	&command.KeepNode{Name: "us-2"},
 }

@@ -9,7 +9,6 @@ import (
 // sessionSamples are the level 2 sample commands for sessions, local sign-in and outbox messages. They must be applied
 // after the level 1 samples that create the organization, its connection and its user.
 var sessionSamples = []command.Payload{
-	&command.RaiseLevel{Level: 2},
 	&command.PutConnection{
 		ID: "connection-1", Issuer: "https://idp.example", ClientID: "client", ClientSecret: seal.Sealed("sealed\x00again"),
 		ConnectionSettings: directory.ConnectionSettings{

@@ -20,7 +20,6 @@ const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" +
 
 // level7Samples contains the command that raises the level to 7, and the samples that require that level.
 var level7Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level7},
 	&command.StepMove{To: directory.MoveRequested, Destination: otherCluster},
 	&command.StepMove{ExpectVersion: 3, To: directory.MoveConsented},
 	&command.NoteArchive{Destination: otherCluster, Copy: true},

@@ -7,6 +7,4 @@ import (
 )
 
 // level6Samples contains the command that raises the level to 6, and the samples that require that level.
-var level6Samples = slices.Concat([]command.Payload{
-	&command.RaiseLevel{Level: command.Level6},
-}, level6Connections, level6Losses, level6Webhooks, regionSamples)
+var level6Samples = slices.Concat([]command.Payload{}, level6Connections, level6Losses, level6Webhooks, regionSamples)

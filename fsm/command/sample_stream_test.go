@@ -22,7 +22,7 @@ var streamSamples = []command.Payload{
 	},
 }
 
-func TestCommand_addressNeedsLevel25(t *testing.T) {
+func TestCommand_addressNeedsV0_42(t *testing.T) {
 	c := sampleCommand(level1Samples[1])
 	c.Address, c.ProtectOwners = "192.0.2.7", true
 	encoded, level := c.EncodeWithLevel()

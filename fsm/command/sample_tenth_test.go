@@ -7,7 +7,6 @@ import (
 
 // level10Samples contains the command that raises the level to 10, and the samples that require that level.
 var level10Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level10},
 	&command.Import{Steps: []command.Payload{
 		&command.CreateUser{ID: "user-7", Source: directory.SourceJIT, UserFields: importedFields, EmailUnverified: true},
 		&command.PutLink{Connection: "connection-1", Subject: "subject-7", User: "user-7", Unverified: true},

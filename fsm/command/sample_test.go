@@ -128,7 +128,6 @@ func sampleNote() *directory.SyncNote {
 
 // level14Samples has no new kinds, because level 14 changes only how existing ones are applied.
 var level14Samples = []command.Payload{
-	&command.RaiseLevel{Level: levels.V0_19},
 	&command.CreateUser{
 		ID: "user-invited", Source: directory.SourceInvited,
 		UserFields: command.UserFields{Active: true, UserName: "ann@acme.example", UserNameKey: "ann@acme.example"},
@@ -138,12 +137,10 @@ var level14Samples = []command.Payload{
 
 // level16Samples contains the command that raises the level to 16, and a command whose effect changed at that level.
 var level16Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level16},
 	&command.Arrive{Reason: directory.ArrivalCopied, From: otherCluster, Parts: []directory.PartID{{1, 2}}},
 }
 
 var level17Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level17},
 	&command.PutSettings{SettingsFields: command.SettingsFields{AuditDays: 30, SignInDays: -1}},
 	&command.TouchProviders{Documents: []command.UnchangedDocument{
 		{Issuer: "https://idp.example", Document: directory.ProviderMetadata, Seen: start - 1, Fetched: start, TTL: 300_000_000},
@@ -152,11 +149,10 @@ var level17Samples = []command.Payload{
 	&command.DropProviders{Issuers: []string{"https://idp.example", "https://unknown.example"}},
 }
 
-// switchBackSample needs no new field, but from level 18 on it deletes the records of the teams that were kept.
+// switchBackSample needs no new field, but from v0.41 on it deletes the records of the teams that were kept.
 var switchBackSample command.Payload = &command.PutAccess{ExpectVersion: 6}
 
 var level18Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level18},
 	&command.RecordRejections{Rejections: []command.Rejection{
 		{Organization: "organization-1", Credential: sampleHash(7), At: start + 1, Count: 3}, {Organization: "organization-1", At: start, Count: 2},
 	}},
@@ -164,7 +160,6 @@ var level18Samples = []command.Payload{
 }
 
 var level19Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level19},
 	&command.CreateSCIMClient{ID: "client-1", Name: "Entra ID", SecretHash: sampleHash(8), SecretExpires: start + 86_400_000_000},
 	&command.RemindSCIMSecret{ID: "client-1"},
 	&command.RotateSCIMSecret{ID: "client-1", Secret: directory.SCIMSecret{Hash: sampleHash(9), Expires: start + 400*86_400_000_000}},
@@ -176,7 +171,6 @@ var level19Samples = []command.Payload{
 }
 
 var level20Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level20},
 	&command.ConnectGoogle{GoogleConsent: directory.GoogleConsent{
 		Connection: "connection-1", ClientID: "client", Customer: "C01", Token: []byte("sealed token"),
 	}},
@@ -193,7 +187,6 @@ var level20Samples = []command.Payload{
 }
 
 var level21Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level21},
 	&command.CreateUser{ID: "leaver", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		UserName: "dlee", UserNameKey: "dlee", Emails: []string{"dan@acme.example"}, Attributes: "{}",
 	}},
@@ -214,7 +207,6 @@ var reinvitationSample command.Payload = &command.CreateUser{
 
 // level22Samples link the leaver of level 21 to a Google account, and erase the user.
 var level22Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level22},
 	&command.PutConnection{
 		ID: "google", Issuer: directory.GoogleIssuer, ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
@@ -223,11 +215,15 @@ var level22Samples = []command.Payload{
 	&command.DeleteUser{ID: "leaver", Erase: true},
 }
 
-var level23Samples = []command.Payload{&command.RaiseLevel{Level: command.Level23}}
+// raiseSamples have the level as their number.
+var raiseSamples = []command.Payload{
+	&command.RaiseLevel{Level: levels.V0_2}, &command.RaiseLevel{Level: levels.V0_5}, &command.RaiseLevel{Level: levels.V0_11},
+	&command.RaiseLevel{Level: levels.V0_19}, &command.RaiseLevel{Level: levels.V0_41}, &command.RaiseLevel{Level: levels.V0_42},
+	&command.RaiseLevel{Level: levels.V0_43},
+}
 
 // level24Samples create a user with a managed ID, whom the samples of level 22 link to another account.
 var level24Samples = []command.Payload{
-	&command.RaiseLevel{Level: levels.V0_41},
 	&command.CreateUser{ID: "leaver", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "dlee", UserNameKey: "dlee", ExternalID: "1002", Attributes: "{}",
 	}},
@@ -240,12 +236,15 @@ func allSamples() []command.Payload {
 		level5Samples, level6Samples, level7Samples, level8Samples, level9Samples, level10Samples, level11Samples,
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
-		level22Samples, level23Samples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
+		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
 		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
 func sampleNumber(p command.Payload) int {
+	if raise, ok := p.(*command.RaiseLevel); ok {
+		return int(raise.Level)
+	}
 	n := 1
 	for _, other := range allSamples() {
 		if other == p {

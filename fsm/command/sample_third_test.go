@@ -7,7 +7,6 @@ import (
 
 // level3Samples contains the command that raises the level to 3, and the samples that require that level.
 var level3Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level3},
 	&command.PutApplication{
 		ID: "app-3",
 		ApplicationFields: directory.ApplicationFields{

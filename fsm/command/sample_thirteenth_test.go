@@ -27,7 +27,6 @@ func newSAMLSignIn(n byte, status directory.GroupStatus, groups ...command.SignI
 
 // level13Samples contains the command that raises the level to 13, and the samples that require that level.
 var level13Samples = []command.Payload{
-	&command.RaiseLevel{Level: command.Level13},
 	&command.PutConnection{
 		ID: "connection-13", Issuer: "JumpCloud", ClientID: "saml:connection-13", ClientSecret: seal.Sealed("key"), Enabled: true,
 		ConnectionSettings: samlSettings,

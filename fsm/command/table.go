@@ -4,31 +4,6 @@ import (
 	"strconv"
 
 	"domicile/fsm/levels"
-	"domicile/fsm/wire"
-)
-
-// The levels of the ledger. Each feature requires the level that introduced it, and services check the level with
-// View.Level. A released level never changes, so new kinds, fields and rules must be added to an unreleased level.
-const (
-	Level3 = wire.Level3
-	Level4 = wire.Level4
-	Level6 = wire.Level6
-
-	Level7  = wire.Level7
-	Level9  = wire.Level9
-	Level10 = wire.Level10
-	Level11 = wire.Level11
-	Level12 = wire.Level12
-	Level13 = wire.Level13
-	Level15 = wire.Level15
-	Level16 = wire.Level16
-	Level17 = wire.Level17
-	Level18 = wire.Level18
-	Level19 = wire.Level19
-	Level20 = wire.Level20
-	Level21 = wire.Level21
-	Level22 = wire.Level22
-	Level23 = wire.Level23
 )
 
 // kindInfo describes a command kind.
@@ -109,21 +84,21 @@ var table = [...]kindInfo{
 	KindRecordRefusals:    {"record_refusals", levels.V0_2, neverRevokes, newPayload[RecordRefusals]},
 	KindOfferAlgorithm:    {"offer_algorithm", levels.V0_2, neverRevokes, newPayload[OfferAlgorithm]},
 	KindPinAlgorithm:      {"pin_algorithm", levels.V0_2, neverRevokes, newPayload[PinAlgorithm]},
-	KindPutRole:           {"put_role", wire.Level4, neverRevokes, newPayload[PutRole]},
-	KindDeleteRole:        {"delete_role", wire.Level4, neverRevokes, newPayload[DeleteRole]},
-	KindPutTeam:           {"put_team", wire.Level4, neverRevokes, newPayload[PutTeam]},
-	KindDeleteTeam:        {"delete_team", wire.Level4, alwaysRevokes, newPayload[DeleteTeam]},
+	KindPutRole:           {"put_role", levels.V0_5, neverRevokes, newPayload[PutRole]},
+	KindDeleteRole:        {"delete_role", levels.V0_5, neverRevokes, newPayload[DeleteRole]},
+	KindPutTeam:           {"put_team", levels.V0_5, neverRevokes, newPayload[PutTeam]},
+	KindDeleteTeam:        {"delete_team", levels.V0_5, alwaysRevokes, newPayload[DeleteTeam]},
 	// Revokes access because a manual override can lower a user's role.
-	KindChangeGrants:   {"change_grants", wire.Level4, alwaysRevokes, newPayload[ChangeGrants]},
-	KindPutAccess:      {"put_access", wire.Level4, alwaysRevokes, newPayload[PutAccess]},
-	KindRestoreLoss:    {"restore_loss", wire.Level4, neverRevokes, newPayload[RestoreLoss]},
-	KindEndRestored:    {"end_restored", wire.Level4, alwaysRevokes, newPayload[EndRestored]},
-	KindSendInvitation: {"send_invitation", wire.Level4, neverRevokes, newPayload[SendInvitation]},
+	KindChangeGrants:   {"change_grants", levels.V0_5, alwaysRevokes, newPayload[ChangeGrants]},
+	KindPutAccess:      {"put_access", levels.V0_5, alwaysRevokes, newPayload[PutAccess]},
+	KindRestoreLoss:    {"restore_loss", levels.V0_5, neverRevokes, newPayload[RestoreLoss]},
+	KindEndRestored:    {"end_restored", levels.V0_5, alwaysRevokes, newPayload[EndRestored]},
+	KindSendInvitation: {"send_invitation", levels.V0_5, neverRevokes, newPayload[SendInvitation]},
 	// Counts as a revocation because applications must stop trusting the old phone number.
-	KindPutPhone:         {"put_phone", wire.Level4, alwaysRevokes, newPayload[PutPhone]},
-	KindConfirmPhone:     {"confirm_phone", wire.Level4, neverRevokes, newPayload[ConfirmPhone]},
-	KindMoveRoot:         {"move_root", wire.Level4, alwaysRevokes, newPayload[MoveRoot]}, // ends the root user's sessions
-	KindStepProvisioning: {"step_scim", wire.Level4, disablesSCIM, newPayload[StepProvisioning]},
+	KindPutPhone:         {"put_phone", levels.V0_5, alwaysRevokes, newPayload[PutPhone]},
+	KindConfirmPhone:     {"confirm_phone", levels.V0_5, neverRevokes, newPayload[ConfirmPhone]},
+	KindMoveRoot:         {"move_root", levels.V0_5, alwaysRevokes, newPayload[MoveRoot]}, // ends the root user's sessions
+	KindStepProvisioning: {"step_scim", levels.V0_5, disablesSCIM, newPayload[StepProvisioning]},
 	KindCreateKey:        {"create_key", levels.V0_5, neverRevokes, newPayload[CreateKey]},
 	KindOpenKey:          {"open_key", levels.V0_5, neverRevokes, newPayload[OpenKey]},
 	KindDeleteKey:        {"delete_key", levels.V0_5, alwaysRevokes, newPayload[DeleteKey]},
@@ -133,18 +108,18 @@ var table = [...]kindInfo{
 	KindPutWebhook:    {"put_webhook", levels.V0_5, neverRevokes, newPayload[PutWebhook]},
 	KindDeleteWebhook: {"delete_webhook", levels.V0_5, neverRevokes, newPayload[DeleteWebhook]},
 	KindAckWebhook:    {"ack_webhook", levels.V0_5, neverRevokes, newPayload[AckWebhook]},
-	KindNoteNodes:     {"note_nodes", wire.Level6, neverRevokes, newPayload[NoteNodes]},
+	KindNoteNodes:     {"note_nodes", levels.V0_11, neverRevokes, newPayload[NoteNodes]},
 	// Revokes access because the node's certificate is no longer accepted.
-	KindRemoveNode:  {"remove_node", wire.Level6, alwaysRevokes, newPayload[RemoveNode]},
-	KindAllowNode:   {"allow_node", wire.Level6, neverRevokes, newPayload[AllowNode]},
-	KindEndQuiet:    {"end_quiet", wire.Level6, neverRevokes, newPayload[EndQuiet]},
-	KindStepMove:    {"step_move", wire.Level7, alwaysRevokes, newPayload[StepMove]},
-	KindNoteArchive: {"note_archive", wire.Level7, neverRevokes, newPayload[NoteArchive]},
-	KindStagePart:   {"stage_part", wire.Level7, neverRevokes, newPayload[StagePart]},
-	KindDropParts:   {"drop_parts", wire.Level7, neverRevokes, newPayload[DropParts]},
+	KindRemoveNode:  {"remove_node", levels.V0_11, alwaysRevokes, newPayload[RemoveNode]},
+	KindAllowNode:   {"allow_node", levels.V0_11, neverRevokes, newPayload[AllowNode]},
+	KindEndQuiet:    {"end_quiet", levels.V0_11, neverRevokes, newPayload[EndQuiet]},
+	KindStepMove:    {"step_move", levels.V0_11, alwaysRevokes, newPayload[StepMove]},
+	KindNoteArchive: {"note_archive", levels.V0_11, neverRevokes, newPayload[NoteArchive]},
+	KindStagePart:   {"stage_part", levels.V0_11, neverRevokes, newPayload[StagePart]},
+	KindDropParts:   {"drop_parts", levels.V0_11, neverRevokes, newPayload[DropParts]},
 	// If the organization was hosted in this cluster before, this command revokes its old API keys.
-	KindArrive: {"arrive", wire.Level7, alwaysRevokes, newPayload[Arrive]},
-	KindReseal: {"reseal", wire.Level7, neverRevokes, newPayload[Reseal]},
+	KindArrive: {"arrive", levels.V0_11, alwaysRevokes, newPayload[Arrive]},
+	KindReseal: {"reseal", levels.V0_11, neverRevokes, newPayload[Reseal]},
 	// Counts as a revocation because applications must stop trusting the old reference ID.
 	KindPutReferences: {"put_references", levels.V0_11, alwaysRevokes, newPayload[PutReferences]},
 	// Not treated as a revocation, because only the ledger validates refresh tokens. A lagging node therefore cannot
@@ -157,38 +132,38 @@ var table = [...]kindInfo{
 	KindPutSCIMPath: {"put_scim_path", levels.V0_11, alwaysRevokes, newPayload[PutSCIMPath]}, // the old path is no longer served
 	KindPutLink:     {"put_link", levels.V0_11, neverRevokes, newPayload[PutLink]},
 
-	KindKeepNode: {"keep_node", wire.Level9, neverRevokes, newPayload[KeepNode]},
+	KindKeepNode: {"keep_node", levels.V0_19, neverRevokes, newPayload[KeepNode]},
 
-	KindFreezeOrganization: {"freeze_organization", wire.Level10, neverRevokes, newPayload[FreezeOrganization]},
+	KindFreezeOrganization: {"freeze_organization", levels.V0_19, neverRevokes, newPayload[FreezeOrganization]},
 
-	KindRevokeAppTokens: {"revoke_app_tokens", wire.Level11, alwaysRevokes, newPayload[RevokeAppTokens]},
+	KindRevokeAppTokens: {"revoke_app_tokens", levels.V0_19, alwaysRevokes, newPayload[RevokeAppTokens]},
 	// Revokes access because it can remove applications and scopes.
-	KindPutAPI:              {"put_api", wire.Level11, alwaysRevokes, newPayload[PutAPI]},
-	KindDeleteAPI:           {"delete_api", wire.Level11, alwaysRevokes, newPayload[DeleteAPI]},
-	KindCreateMachineClient: {"create_machine_client", wire.Level11, neverRevokes, newPayload[CreateMachineClient]},
-	KindDeleteMachineClient: {"delete_machine_client", wire.Level11, alwaysRevokes, newPayload[DeleteMachineClient]},
+	KindPutAPI:              {"put_api", levels.V0_19, alwaysRevokes, newPayload[PutAPI]},
+	KindDeleteAPI:           {"delete_api", levels.V0_19, alwaysRevokes, newPayload[DeleteAPI]},
+	KindCreateMachineClient: {"create_machine_client", levels.V0_19, neverRevokes, newPayload[CreateMachineClient]},
+	KindDeleteMachineClient: {"delete_machine_client", levels.V0_19, alwaysRevokes, newPayload[DeleteMachineClient]},
 	// Counts as a revocation because it can activate the request, like KindStepConnectionRequest.
-	KindRecordTestSignIn: {"record_test_sign_in", wire.Level11, alwaysRevokes, newPayload[RecordTestSignIn]},
+	KindRecordTestSignIn: {"record_test_sign_in", levels.V0_19, alwaysRevokes, newPayload[RecordTestSignIn]},
 
-	KindNoteRecovery: {"note_recovery", wire.Level12, neverRevokes, newPayload[NoteRecovery]},
+	KindNoteRecovery: {"note_recovery", levels.V0_19, neverRevokes, newPayload[NoteRecovery]},
 
-	KindTouchProviders: {"touch_providers", wire.Level17, neverRevokes, newPayload[TouchProviders]},
-	KindDropProviders:  {"drop_providers", wire.Level17, neverRevokes, newPayload[DropProviders]},
+	KindTouchProviders: {"touch_providers", levels.V0_41, neverRevokes, newPayload[TouchProviders]},
+	KindDropProviders:  {"drop_providers", levels.V0_41, neverRevokes, newPayload[DropProviders]},
 
-	KindRecordRejections: {"record_rejections", wire.Level18, neverRevokes, newPayload[RecordRejections]},
+	KindRecordRejections: {"record_rejections", levels.V0_41, neverRevokes, newPayload[RecordRejections]},
 
 	// Revokes access because it can replace the newest secret.
-	KindRotateSCIMSecret:   {"rotate_client_secret", wire.Level19, alwaysRevokes, newPayload[RotateSCIMSecret]},
-	KindFinishSCIMRotation: {"finish_client_rotation", wire.Level19, alwaysRevokes, newPayload[FinishSCIMRotation]},
-	KindRemindSCIMSecret:   {"remind_client_secret", wire.Level19, neverRevokes, newPayload[RemindSCIMSecret]},
-	KindPutLegacy:          {"put_legacy", wire.Level19, alwaysRevokes, newPayload[PutLegacy]},
+	KindRotateSCIMSecret:   {"rotate_client_secret", levels.V0_41, alwaysRevokes, newPayload[RotateSCIMSecret]},
+	KindFinishSCIMRotation: {"finish_client_rotation", levels.V0_41, alwaysRevokes, newPayload[FinishSCIMRotation]},
+	KindRemindSCIMSecret:   {"remind_client_secret", levels.V0_41, neverRevokes, newPayload[RemindSCIMSecret]},
+	KindPutLegacy:          {"put_legacy", levels.V0_41, alwaysRevokes, newPayload[PutLegacy]},
 
-	KindConnectGoogle:    {"connect_google", wire.Level20, neverRevokes, newPayload[ConnectGoogle]},
-	KindDisconnectGoogle: {"disconnect_google", wire.Level20, alwaysRevokes, newPayload[DisconnectGoogle]}, // may end agent grants
-	KindSelectGoogle:     {"select_google", wire.Level20, neverRevokes, newPayload[SelectGoogle]},
-	KindRequestGoogleRun: {"request_google_run", wire.Level20, neverRevokes, newPayload[RequestGoogleRun]},
-	KindBeginGoogleRun:   {"begin_google_run", wire.Level20, neverRevokes, newPayload[BeginGoogleRun]},
-	KindReportGoogleRun:  {"report_google_run", wire.Level20, neverRevokes, newPayload[ReportGoogleRun]},
+	KindConnectGoogle:    {"connect_google", levels.V0_41, neverRevokes, newPayload[ConnectGoogle]},
+	KindDisconnectGoogle: {"disconnect_google", levels.V0_41, alwaysRevokes, newPayload[DisconnectGoogle]}, // may end agent grants
+	KindSelectGoogle:     {"select_google", levels.V0_41, neverRevokes, newPayload[SelectGoogle]},
+	KindRequestGoogleRun: {"request_google_run", levels.V0_41, neverRevokes, newPayload[RequestGoogleRun]},
+	KindBeginGoogleRun:   {"begin_google_run", levels.V0_41, neverRevokes, newPayload[BeginGoogleRun]},
+	KindReportGoogleRun:  {"report_google_run", levels.V0_41, neverRevokes, newPayload[ReportGoogleRun]},
 
 	KindBlockUser:     {"block_user", levels.V0_42, alwaysRevokes, newPayload[BlockUser]},
 	KindConfirmUser:   {"confirm_user", levels.V0_42, alwaysRevokes, newPayload[ConfirmUser]},

@@ -60,7 +60,7 @@ func (w *AckWebhook) fields(f wire.Fields) {
 	record.EventPosition(f, &w.Cursor)
 	wire.Int(f, &w.Failing)
 	wire.List(f, &w.Attempts, record.Delivery)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Int(f, &w.Resume)
 		f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &w.Reported) })
 	})

@@ -71,6 +71,15 @@ func (r *Results) LimitDeadlines(latest directory.Time) {
 	}
 }
 
+// Map returns a read-only copy of r in which f has replaced each encoded result.
+func (r *Results) Map(f func(string) string) Results {
+	rows := slices.Clone(r.rows)
+	for i := range rows {
+		rows[i].Result = f(rows[i].Result)
+	}
+	return Results{rows: rows, first: r.first}
+}
+
 // All returns the stored results in the order in which their commands were applied.
 func (r *Results) All() []Result { return r.rows }
 

@@ -38,7 +38,7 @@ type AuditLink struct {
 	Number   uint64 // position in the chain, starting at 1; 0 if the row was written before hash chains were introduced
 	Previous Hash
 	Values   []AuditValue // one entry per erasable string: Subject, Detail, and the old and new values of each change
-	// From level 17 on, a row has only the Seed of its salts instead of Values, until one of its strings is erased. See Salts.
+	// From v0.41 on, a row has only the Seed of its salts instead of Values, until one of its strings is erased. See Salts.
 	Seed [16]byte
 }
 

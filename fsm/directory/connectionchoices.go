@@ -32,7 +32,7 @@ type PhonePolicy struct {
 
 // UnchangedChoices is a bit set of the settings that a request leaves unchanged. These settings keep whatever values
 // they have when the request is activated. The set is zero for requests from release 0.5, which always specified every
-// setting. From level 15 on, Sets replaces the bits for the connection's fields.
+// setting. From v0.41 on, Sets replaces the bits for the connection's fields.
 type UnchangedChoices uint32
 
 // The ledger stores these bits. ConnectionFields says which fields each of them covers.
@@ -61,7 +61,7 @@ const (
 	changesAssertionIssuer UnchangedChoices = 1 << 26
 	listsFields            UnchangedChoices = 1 << 27
 	changesRefuseExpired   UnchangedChoices = 1 << 28
-	keepsCertificates      UnchangedChoices = 1 << 29 // set only from level 14 on
+	keepsCertificates      UnchangedChoices = 1 << 29 // set only from v0.19 on
 	changesGroups          UnchangedChoices = 1 << 30
 
 	// reversedBits are set if the request changes the setting, so that a request from an older release leaves it alone.
@@ -106,13 +106,13 @@ func (c *ConnectionRequestChoices) MarkUnchanged(current *ConnectionRequestChoic
 	}
 }
 
-// MarkUnchangedCertificates extends MarkUnchanged for ledgers at level 14 or higher. Below that level, a request that changes
+// MarkUnchangedCertificates extends MarkUnchanged. Without it, a request that changes
 // the sign-in URL also sets the certificates.
 func (c *ConnectionRequestChoices) MarkUnchangedCertificates(current *ConnectionRequestChoices) {
 	c.Kept |= findUnchangedBits(current.ToConnection(), c.ToConnection()) & keepsCertificates
 }
 
-// ListChangedFields extends MarkUnchanged for ledgers at level 15 or higher. Below that level, related fields share a bit, so
+// ListChangedFields extends MarkUnchanged. Without it, related fields share a bit, so
 // a request that changes one of them sets them all.
 func (c *ConnectionRequestChoices) ListChangedFields(current *ConnectionRequestChoices) {
 	c.Kept |= listsFields
@@ -153,7 +153,7 @@ func findUnchangedBits(current, requested *Connection) UnchangedChoices {
 	return all&^changed ^ reversedBits
 }
 
-// ListsFields reports whether Sets is in use, which is true for requests that were saved at level 15 or later.
+// ListsFields reports whether Sets is in use, which is true for requests that were saved from v0.41 on.
 func (c *ConnectionRequestChoices) ListsFields() bool { return c.Kept&listsFields != 0 }
 
 // setsField reports whether activating the request would give a field the requested value.

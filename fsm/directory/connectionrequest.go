@@ -148,7 +148,7 @@ func (r *ConnectionRequest) NoteChange(old, next *Connection) {
 	}
 }
 
-// NoteRemovedCertificates extends NoteChange from level 25. A request that lists a certificate which the change removes no longer
+// NoteRemovedCertificates extends NoteChange from v0.42. A request that lists a certificate which the change removes no longer
 // sets the certificates, because the key may have leaked.
 func (r *ConnectionRequest) NoteRemovedCertificates(old, next *Connection) {
 	if old == nil || next == nil || r.Issuer != next.Issuer {
@@ -185,7 +185,7 @@ func (r *ConnectionRequest) unset(match func(*ConnectionField) bool) {
 	r.Sets = remaining
 }
 
-// WasSavedForAnotherProvider reports whether a request from below level 15 proves by itself that its connection had another
+// WasSavedForAnotherProvider reports whether a request from before v0.41 proves by itself that its connection had another
 // identity provider when it was saved. Pass nil if the connection does not exist.
 func (r *ConnectionRequest) WasSavedForAnotherProvider(c *Connection) bool {
 	if r.Kept&(keepsClient|samlProviderBits) == 0 {

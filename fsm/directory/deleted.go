@@ -66,7 +66,7 @@ type Tombstone struct {
 	Active, Inactive []Number // user numbers in ascending order
 	Credentials      []Hash
 
-	// The remaining fields were added in level 10.
+	// The remaining fields were added in v0.19.
 	Copy     string // name of the file that holds a copy of the organization; empty if no copy was saved
 	Frozen   uint64 // seq at which writes were blocked; the copy includes every command up to this point
 	Detailed bool   // if true, Safeguards is set, and Credentials also covers connections, webhooks, domains and users

@@ -10,7 +10,7 @@ import (
 type ErasedUser struct {
 	User         ResourceID
 	At           Time
-	Organization OrganizationID // empty before level 10
+	Organization OrganizationID // empty before v0.19
 	Hash         string
 }
 

@@ -44,7 +44,7 @@ const (
 
 	OrganizationMoved EventKind = 27
 
-	ConnectionRequestSubmittedEvent EventKind = 28 // emitted from level 11 on
+	ConnectionRequestSubmittedEvent EventKind = 28 // emitted from v0.19 on
 
 	HoldCreated  EventKind = 29 // the owners are asked whose account or record it is
 	HoldResolved EventKind = 30

@@ -132,7 +132,7 @@ const RootFindingID = "root"
 type GoogleFindings struct {
 	Count uint32
 	IDs   []string // an ID is empty for an account without a user
-	// Subjects has an entry for each ID. It is empty in a report from below level 25.
+	// Subjects has an entry for each ID. It is empty in a report from before v0.42.
 	Subjects []GoogleSubject
 }
 

@@ -65,7 +65,7 @@ type GoogleConsent struct {
 	Customer   string
 	Token      seal.Sealed // the refresh token; empty after a restore from a backup
 
-	Administrator string // the case-folded address of whoever consented; empty after their erasure, and for a consent below level 25
+	Administrator string // the case-folded address of whoever consented; empty after their erasure, and for a consent before v0.42
 	Expires       Time   // when Google will end the consent, or 0
 }
 

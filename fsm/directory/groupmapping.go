@@ -48,7 +48,7 @@ func NewRules(settings *AccessSettings) *Rules {
 }
 
 // WithConvertedUsers returns a copy of r in which groups also apply to users who were detached from the identity provider.
-// That is the behavior below level 4.
+// That is the behavior before v0.5.
 func (r *Rules) WithConvertedUsers() *Rules {
 	all := *r
 	all.converted = true

@@ -57,10 +57,10 @@ type KeyFields struct {
 
 	// Creators lists the actors that directly or indirectly created the key. There can be several, because one key can
 	// create another. The list starts with a user or the operator, and ends with the key's direct creator. It is empty
-	// until the ledger reaches level 10.
+	// until the upgrade to v0.19.
 	Creators []string
 	// SeparateOwners means that the owners:write permission must be granted explicitly. It is false for keys created
-	// before level 10, for which people:write implies owners:write.
+	// before v0.19, for which people:write implies owners:write.
 	SeparateOwners bool
 }
 

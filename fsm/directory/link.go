@@ -37,7 +37,7 @@ const (
 )
 
 // Account holds what an identity provider last said about a linked account. It is the zero value until the account's first
-// sign-in at level 15 or later.
+// sign-in from v0.41 on.
 type Account struct {
 	Recorded  bool
 	Source    string    // source of the link's subject; empty if the subject is not a permanent ID
@@ -54,7 +54,7 @@ type Evidence uint8
 
 // Values of Evidence.
 const (
-	EvidenceUnknown     Evidence = 0 // the link was created before level 15
+	EvidenceUnknown     Evidence = 0 // the link was created before v0.41
 	EvidenceExternalID  Evidence = 1 // the account's permanent ID is the user's external ID
 	EvidenceRetiredLink Evidence = 2 // the account was linked to the user before the connection changed
 	EvidenceUserName    Evidence = 3

@@ -22,7 +22,7 @@ type Loss struct {
 	Regranted  int    // number of teams and roles that were restored as grants
 	RestoredBy string // actor of the most recent restore
 
-	Steps uint32 // number of LossStep records; not tracked before level 6
+	Steps uint32 // number of LossStep records; not tracked before v0.11
 }
 
 // LossFact records one thing that a user lost: a group membership, a team, a role, or the account itself.

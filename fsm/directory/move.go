@@ -99,7 +99,7 @@ type ArchivePart struct {
 // Limits on archives. Size is limited because every node holds the parts in memory until it has imported the archive.
 const (
 	MaxArchiveBytes = 512 << 20 // not counting packed history
-	// MaxArchiveHistoryBytes is the additional room for packed history, which exists from level 17 on. An organization's
+	// MaxArchiveHistoryBytes is the additional room for packed history, which exists from v0.41 on. An organization's
 	// logs cannot outgrow it.
 	MaxArchiveHistoryBytes = 4 << 30
 	ArchiveTTL             = 7 * day
@@ -110,8 +110,8 @@ const (
 	MaxPendingArchiveBytes = 2 * (MaxArchiveBytes + MaxArchiveHistoryBytes)
 	MaxPendingArchiveParts = 65_536
 
-	MaxPendingArchiveBytesBeforeLevel17 = 2 * MaxArchiveBytes
-	MaxPendingArchivePartsBeforeLevel17 = 32_768
+	MaxPendingArchiveBytesBeforeV0_41 = 2 * MaxArchiveBytes
+	MaxPendingArchivePartsBeforeV0_41 = 32_768
 )
 
 // CheckArchiveSize returns an error if an archive is too large. The size includes the given bytes of packed history.

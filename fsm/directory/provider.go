@@ -45,7 +45,7 @@ const (
 	MaxProviderDocument = 64 << 10 // bytes per document
 	MaxProviderTTL      = day
 	MaxProviderMoves    = 10
-	MaxProviders        = 10_000 // number of issuers; from level 17 on, in addition to one for each connection
+	MaxProviders        = 10_000 // number of issuers; from v0.41 on, in addition to one for each connection
 	MaxProviderHost     = 300    // length of a host name in bytes, including the port
 	maxEndpoint         = 64     // length of an endpoint name in bytes
 )

@@ -31,7 +31,7 @@ func (r Retention) Expiry(rows, size int, oldest Time) Time {
 	return oldest + r.MoreAge
 }
 
-// Limits on the history that level 17 keeps in addition to the limits of earlier levels. "Per user" counts every user and group
+// Limits on the history that is kept since v0.41, in addition to the earlier limits. "Per user" counts every user and group
 // that an organization has ever had, because a mass deletion must not evict the rows that explain it.
 const (
 	MaxAuditDays   = 365
@@ -76,7 +76,7 @@ func (r Retention) extend(days, users int) Retention {
 type FeedLimits struct {
 	Age      Time
 	Size     int // sum of EventRow.Size
-	Sessions int // from level 17 on, the ends of sessions are counted separately
+	Sessions int // from v0.41 on, the ends of sessions are counted separately
 }
 
 // FeedLimits returns the limits for an organization with the given number of users and groups. Only the defaults grow with it.

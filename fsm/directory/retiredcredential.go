@@ -51,7 +51,7 @@ type RetiredCredential struct {
 	Retired      Time
 	LastRejected Time // 0 if no request has been sent with it
 
-	Created   Time         // 0 if the credential ended below level 25
+	Created   Time         // 0 if the credential ended before v0.42
 	LastUsed  Time         // the last valid request; for a secret or a refresh token, that of its client
 	Client    SCIMClientID // the client of a secret or a refresh token
 	IsEmailed bool

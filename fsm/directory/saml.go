@@ -113,7 +113,7 @@ const (
 )
 
 // RolloverReminder is the stage of a reminder that is sent a day after AD FS publishes its next certificate. It falls between the
-// stages 1 and 2 of CountDueReminders, which keep their numbers because Connection.Reminded stores them. It needs level 15.
+// stages 1 and 2 of CountDueReminders, which keep their numbers because Connection.Reminded stores them.
 const RolloverReminder uint8 = 5
 
 // IsReminderDue reports whether the reminder of a stage is due, and neither it nor a later one has been sent.

@@ -66,7 +66,7 @@ const (
 	BaseSignInLimit = 5000    // initial limit; it grows by one for every user or group that is created
 	HardSignInLimit = 100_000 // upper bound, regardless of the number of users
 	MaxRefusals     = 5000
-	// LegacyMaxRefusals is the limit on refusals before level 6, when successful sign-ins were capped at
+	// LegacyMaxRefusals is the limit on refusals before v0.11, when successful sign-ins were capped at
 	// BaseSignInLimit.
 	LegacyMaxRefusals = 1000
 	SignInRetention   = 365 * day

@@ -53,7 +53,7 @@ func (g GroupClaim) validate() error {
 // GroupStatus says what a sign-in revealed about a user's groups. The values are stored and must not be renumbered.
 type GroupStatus uint8
 
-// Values of GroupStatus. Below level 15, GroupsMissing stands for every later value that leaves the groups unknown, and the
+// Values of GroupStatus. Before v0.41, GroupsMissing stands for every later value that leaves the groups unknown, and the
 // problems up to GroupsAtLimit are in order of severity.
 const (
 	GroupsIgnored   GroupStatus = 0 // there is nothing to confirm or to change
@@ -102,12 +102,12 @@ type ClaimArrival uint8
 
 // Values of ClaimArrival.
 const (
-	ClaimUnrecorded ClaimArrival = 0 // the connection is new, or unused since level 15; only its memberships tell
+	ClaimUnrecorded ClaimArrival = 0 // the connection is new, or unused since v0.41; only its memberships tell
 	ClaimAwaited    ClaimArrival = 1
 	ClaimArrived    ClaimArrival = 2
 )
 
-// GroupHistory is what sign-ins have shown about a connection's group claim. Only the ledger sets it, from level 15 on.
+// GroupHistory is what sign-ins have shown about a connection's group claim. Only the ledger sets it, from v0.41 on.
 type GroupHistory struct {
 	Arrival   ClaimArrival
 	Lost      []Number // users who lost their groups because the claim was absent; at most ManyLostGroups

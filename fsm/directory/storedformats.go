@@ -11,8 +11,8 @@ import (
 	"domicile/internal/message"
 )
 
-// storedFormatsJSON maps each error format in fsm/... to the format that the ledger stores. Every release must store
-// the same bytes. When you reword an error, change its key in this file, but never its value.
+// storedFormatsJSON maps the error formats of v0.42 to those that the ledger stores, because digests up to its level contain them. When
+// you reword such an error, change its key in this file, but never its value. A new error needs no row.
 //
 //go:embed storedformats.json
 var storedFormatsJSON []byte

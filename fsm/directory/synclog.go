@@ -13,7 +13,7 @@ const (
 	// initial limit on rows for successful changes; the limit grows by one for each user or group created
 	BaseSyncChangeLimit = 10_000
 	HardSyncChangeLimit = 1_000_000 // upper bound on rows for successful changes, regardless of the number of users
-	MaxSyncRows         = 1000      // limit on all rows combined; used only before level 6
+	MaxSyncRows         = 1000      // limit on all rows combined; used only before v0.11
 	MaxSyncLogBytes     = 768 << 20 // packed size of the rows with one outcome
 	MaxSyncText         = 256 << 10 // total bytes of Document and Operations in all rows
 	MaxSyncDocument     = 8 << 10   // maximum size in bytes of a Document submitted by a service

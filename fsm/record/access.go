@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -71,8 +72,8 @@ func Grant(f wire.Fields, g *directory.Grant) {
 	f.Bool(&g.Converted)
 	wire.Int(f, &g.Created)
 	wire.Text(f, &g.Actor)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Uint(f, &g.Loss)
-		f.Later(wire.Level15, func(f wire.Fields) { wire.Text(f, &g.HeldFor) })
+		f.Later(levels.V0_41, func(f wire.Fields) { wire.Text(f, &g.HeldFor) })
 	})
 }

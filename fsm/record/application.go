@@ -17,7 +17,7 @@ func Application(f wire.Fields, a *directory.Application) {
 	wire.Int(f, &a.Created)
 	wire.Int(f, &a.Modified)
 	wire.Uint(f, &a.Version)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.Text(f, &a.InitiateURI)
 		f.Bool(&a.Default)
 		wire.Text(f, &a.Description)
@@ -25,13 +25,13 @@ func Application(f wire.Fields, a *directory.Application) {
 			wire.Text(f, &a.Algorithm)
 			f.Bool(&a.RefreshTokens)
 			wire.TextList(f, &a.Attributes)
-			f.Later(wire.Level11, func(f wire.Fields) {
+			f.Later(levels.V0_19, func(f wire.Fields) {
 				f.Bool(&a.PKCEOptional)
 				f.Bool(&a.GroupsClaim)
 				f.Bool(&a.OmitTeams)
 				f.Bool(&a.RequireConfirmation)
 				wire.TextList(f, &a.Organizations)
-				f.Later(wire.Level19, func(f wire.Fields) {
+				f.Later(levels.V0_41, func(f wire.Fields) {
 					f.Bool(&a.BindAPIs)
 					LaterApplicationFields(f, &a.ApplicationFields)
 				})
@@ -40,7 +40,7 @@ func Application(f wire.Fields, a *directory.Application) {
 	})
 }
 
-// LaterApplicationFields reads or writes the application fields that were added at level 25 or later. They come last in both
+// LaterApplicationFields reads or writes the application fields that were added in v0.42 or later. They come last in both
 // commands and snapshots.
 func LaterApplicationFields(f wire.Fields, a *directory.ApplicationFields) {
 	f.Later(levels.V0_42, func(f wire.Fields) {

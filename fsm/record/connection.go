@@ -26,18 +26,18 @@ func Connection(f wire.Fields, c *directory.Connection) {
 		wire.TextList(f, &c.Domains)
 		wire.Text(f, &c.Algorithm)
 		wire.Text(f, &c.AlgorithmOffered)
-		f.Later(wire.Level3, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			f.Bool(&c.Authoritative)
-			f.Later(wire.Level6, func(f wire.Fields) {
+			f.Later(levels.V0_11, func(f wire.Fields) {
 				wire.Text(f, &c.Name)
-				f.Later(wire.Level13, func(f wire.Fields) {
+				f.Later(levels.V0_19, func(f wire.Fields) {
 					SAMLAndGroupSettings(f, &c.ConnectionSettings)
 					wire.Uint(f, &c.GroupProblem.Status)
 					wire.Int(f, &c.GroupProblem.At)
-					f.Later(wire.Level15, func(f wire.Fields) {
+					f.Later(levels.V0_41, func(f wire.Fields) {
 						SAMLAndGroupOptions(f, &c.ConnectionSettings)
 						groupHistory(f, &c.GroupHistory)
-						f.Later(wire.Level19, func(f wire.Fields) {
+						f.Later(levels.V0_41, func(f wire.Fields) {
 							Legacy(f, &c.Legacy)
 							f.Later(levels.V0_42, func(f wire.Fields) {
 								wire.TextList(f, &c.SAML.KeptCertificates)
@@ -62,7 +62,7 @@ func Legacy(f wire.Fields, l *directory.Legacy) {
 	wire.Text(f, &l.RedirectURI)
 }
 
-// ConnectionSettings reads or writes the connection settings that were added at level 2.
+// ConnectionSettings reads or writes the connection settings that were added in v0.2.
 func ConnectionSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	wire.Text(f, &s.ResponseMode)
 	wire.Text(f, &s.Prompt)
@@ -73,7 +73,7 @@ func ConnectionSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	f.Bool(&s.NamesIssuer)
 }
 
-// SAMLAndGroupSettings reads or writes the connection settings that were added at level 13.
+// SAMLAndGroupSettings reads or writes the connection settings that were added in v0.19.
 func SAMLAndGroupSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	wire.Text(f, &s.SAML.MetadataURL)
 	wire.Text(f, &s.SAML.SSOURL)
@@ -89,7 +89,7 @@ func SAMLAndGroupSettings(f wire.Fields, s *directory.ConnectionSettings) {
 	wire.Int(f, &s.Groups.TTL)
 }
 
-// SAMLAndGroupOptions reads or writes the connection settings that were added at level 15.
+// SAMLAndGroupOptions reads or writes the connection settings that were added in v0.41.
 func SAMLAndGroupOptions(f wire.Fields, s *directory.ConnectionSettings) {
 	samlValidity(f, &s.SAML)
 	groupClaimOptions(f, &s.Groups)
@@ -117,18 +117,18 @@ func ConnectionRequest(f wire.Fields, cr *directory.ConnectionRequest) {
 	wire.Int(f, &cr.Created)
 	wire.Int(f, &cr.Modified)
 	wire.Uint(f, &cr.Version)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		f.Bool(&cr.Authoritative)
-		f.Later(wire.Level4, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			f.Bool(&cr.DirectorySync)
-			f.Later(wire.Level6, func(f wire.Fields) {
+			f.Later(levels.V0_11, func(f wire.Fields) {
 				wire.Text(f, &cr.Name)
 				wire.Uint(f, &cr.Kept)
-				f.Later(wire.Level11, func(f wire.Fields) {
+				f.Later(levels.V0_19, func(f wire.Fields) {
 					wire.Int(f, &cr.Tested)
-					f.Later(wire.Level13, func(f wire.Fields) {
+					f.Later(levels.V0_19, func(f wire.Fields) {
 						SAMLAndGroupSettings(f, &cr.ConnectionSettings)
-						f.Later(wire.Level15, func(f wire.Fields) {
+						f.Later(levels.V0_41, func(f wire.Fields) {
 							SAMLAndGroupOptions(f, &cr.ConnectionSettings)
 							wire.TextList(f, &cr.Sets)
 							f.Bool(&cr.Outdated)

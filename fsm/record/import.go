@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -11,7 +12,7 @@ func Imported(f wire.Fields, i *directory.ImportRecord) {
 	f.Bool(&i.Group)
 	wire.Text(f, &i.SCIMID)
 	f.Bool(&i.AwaitsProvisioning)
-	f.Later(wire.Level10, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
+	f.Later(levels.V0_19, func(f wire.Fields) { wire.Text(f, &i.UnverifiedEmail) })
 }
 
 func SCIMPath(f wire.Fields, p *directory.SCIMPath) { wire.Text(f, &p.Path) }

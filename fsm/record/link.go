@@ -12,9 +12,9 @@ func Link(f wire.Fields, l *directory.Link) {
 	wire.Text(f, &l.Subject)
 	wire.Text(f, &l.User)
 	wire.Int(f, &l.Created)
-	f.Later(wire.Level10, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		f.Bool(&l.Unverified)
-		f.Later(wire.Level15, func(f wire.Fields) {
+		f.Later(levels.V0_41, func(f wire.Fields) {
 			wire.Uint(f, &l.Evidence)
 			Account(f, &l.Account)
 			f.Later(levels.V0_42, func(f wire.Fields) { wire.Text(f, &l.Confirmed) })

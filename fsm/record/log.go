@@ -32,7 +32,7 @@ func SyncRow(f wire.Fields, row *directory.SyncRow) {
 	wire.TextList(f, &row.Changes)
 	wire.TextList(f, &row.Quirks)
 	wire.Text(f, &row.Document)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.TextList(f, &row.Ignored)
 		f.Later(levels.V0_42, func(f wire.Fields) {
 			syncMembers(f, &row.Added)
@@ -61,9 +61,9 @@ func SignIn(f wire.Fields, row *directory.SignIn) {
 	f.Bool(&row.Linked)
 	wire.Text(f, &row.Agent)
 	wire.Text(f, &row.Address)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.Text(f, &row.Measures)
-		f.Later(wire.Level15, func(f wire.Fields) {
+		f.Later(levels.V0_41, func(f wire.Fields) {
 			wire.Uint(f, &row.Evidence)
 			f.Later(levels.V0_42, func(f wire.Fields) {
 				wire.Uint(f, &row.Rule)
@@ -81,14 +81,14 @@ func AuditRow(f wire.Fields, row *directory.AuditRow) {
 	wire.Text(f, &row.Event)
 	wire.Text(f, &row.Subject)
 	wire.Text(f, &row.Detail)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Text(f, &row.Organization)
 		wire.List(f, &row.Changes, func(f wire.Fields, c *directory.AuditChange) {
 			wire.Text(f, &c.Field)
 			wire.Text(f, &c.Old)
 			wire.Text(f, &c.New)
 		})
-		f.Later(wire.Level7, func(f wire.Fields) {
+		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.Uint(f, &row.Number)
 			f.Fixed(row.Previous[:])
 			wire.List(f, &row.Values, func(f wire.Fields, v *directory.AuditValue) {

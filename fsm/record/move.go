@@ -48,7 +48,7 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 	wire.DeltaList(f, &t.Active)
 	wire.DeltaList(f, &t.Inactive)
 	wire.List(f, &t.Credentials, func(f wire.Fields, hash *directory.Hash) { f.Fixed(hash[:]) })
-	f.Later(wire.Level10, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		wire.Text(f, &t.Copy)
 		wire.Uint(f, &t.Frozen)
 		f.Bool(&t.Detailed)

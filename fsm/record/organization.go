@@ -6,13 +6,13 @@ import (
 	"domicile/fsm/wire"
 )
 
-// LaterOrganizationFields reads or writes the organization fields that were added at level 8 or later. They come last
+// LaterOrganizationFields reads or writes the organization fields that were added in v0.11 or later. They come last
 // in both commands and snapshots. Only snapshots have the neverConnected field; commands pass nil.
 func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields, neverConnected *bool) {
 	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Text(f, &o.ReferenceID)
 		wire.TextList(f, &o.Withheld)
-		f.Later(wire.Level11, func(f wire.Fields) {
+		f.Later(levels.V0_19, func(f wire.Fields) {
 			if neverConnected != nil {
 				f.Bool(neverConnected)
 			}

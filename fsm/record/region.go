@@ -18,14 +18,14 @@ func Settings(f wire.Fields, s *directory.Settings) {
 	wire.Int(f, &s.RequestRate)
 	wire.Int(f, &s.Modified)
 	wire.Uint(f, &s.Version)
-	f.Later(wire.Level3, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.UintList(f, &s.ProviderPorts)
 		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.Uint(f, &s.EventDays)
 			wire.Uint(f, &s.EventMegabytes)
-			f.Later(wire.Level11, func(f wire.Fields) {
+			f.Later(levels.V0_19, func(f wire.Fields) {
 				f.Bool(&s.AutoActivate)
-				f.Later(wire.Level17, func(f wire.Fields) {
+				f.Later(levels.V0_41, func(f wire.Fields) {
 					wire.Int(f, &s.AuditDays)
 					wire.Int(f, &s.SignInDays)
 				})

@@ -31,7 +31,7 @@ func Session(f wire.Fields, s *directory.Session) {
 		wire.Uint(f, &s.Seq)
 		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.List(f, &s.Chains, refreshChain)
-			f.Later(wire.Level11, func(f wire.Fields) {
+			f.Later(levels.V0_19, func(f wire.Fields) {
 				wire.List(f, &s.Cutoffs, tokenCutoff)
 				wire.Text(f, &s.Lineage)
 				f.Bool(&s.Replaced)

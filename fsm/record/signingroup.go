@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// groupClaimOptions reads or writes the settings of a group claim that were added at level 15.
+// groupClaimOptions reads or writes the settings of a group claim that were added in v0.41.
 func groupClaimOptions(f wire.Fields, g *directory.GroupClaim) {
 	wire.Text(f, &g.Separator)
 	f.Bool(&g.KeepIfAbsent)

@@ -29,7 +29,7 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 	wire.TextList(f, &scimclient.RedirectURIs)
 	wire.Int(f, &scimclient.Created)
 	wire.Uint(f, &scimclient.Version)
-	f.Later(wire.Level19, func(f wire.Fields) {
+	f.Later(levels.V0_41, func(f wire.Fields) {
 		wire.Int(f, &scimclient.SecretExpires)
 		wire.Int(f, &scimclient.Reminded)
 		SCIMSecret(f, &scimclient.Previous)
@@ -69,7 +69,7 @@ func KeyFields(f wire.Fields, k *directory.KeyFields) {
 		wire.Int(f, &k.Expires)
 		f.Later(levels.V0_11, func(f wire.Fields) {
 			wire.TextList(f, &k.Attributes)
-			f.Later(wire.Level10, func(f wire.Fields) {
+			f.Later(levels.V0_19, func(f wire.Fields) {
 				wire.TextList(f, &k.Creators)
 				f.Bool(&k.SeparateOwners)
 			})

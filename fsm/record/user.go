@@ -19,7 +19,7 @@ func User(f wire.Fields, u *directory.User) {
 
 // laterUser reads or writes the user fields that were added after the first release.
 func laterUser(f wire.Fields, u *directory.User) {
-	f.Later(wire.Level10, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		f.Bool(&u.EmailUnverified)
 		f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &u.Restrictions) })
 	})
@@ -71,7 +71,7 @@ func Invitation(f wire.Fields, i *directory.Invitation) {
 	wire.Int(f, &i.Sent)
 	wire.Int(f, &i.Expires)
 	wire.Text(f, &i.Actor)
-	f.Later(wire.Level11, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		wire.Text(f, &i.ReturnURL)
 		f.Bool(&i.NoEmail)
 	})
@@ -95,7 +95,7 @@ func Schema(f wire.Fields, s *directory.Schema) {
 func Erased(f wire.Fields, e *directory.ErasedUser) {
 	wire.Text(f, &e.User)
 	wire.Int(f, &e.At)
-	f.Later(wire.Level10, func(f wire.Fields) {
+	f.Later(levels.V0_19, func(f wire.Fields) {
 		wire.Text(f, &e.Organization)
 		wire.Text(f, &e.Hash)
 	})

@@ -20,7 +20,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 	wire.Int(f, &w.Failing)
 	f.Bool(&w.Notified)
 	wire.List(f, &w.Deliveries, Delivery)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Int(f, &w.Gone)
 		wire.Int(f, &w.Resume)
 		f.Later(levels.V0_42, func(f wire.Fields) {

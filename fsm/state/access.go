@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // teams holds the stored teams. A team that is derived from a group is not stored unless it has manually added members
@@ -41,7 +41,7 @@ type teamRow struct {
 
 func newAccessState(level uint64) accessState {
 	rules := directory.NewRules(new(directory.AccessSettings))
-	if level < wire.Level4 {
+	if level < levels.V0_5 {
 		rules = rules.WithConvertedUsers()
 	}
 	return accessState{rules: rules, groups: tree.New(func(a, b teamRow) bool { return a.team < b.team })}
@@ -117,7 +117,7 @@ func (o *Organization) ResetAccess(settings *directory.AccessSettings) {
 	o.access.history = nil
 }
 
-// UpgradeAccess switches the organization to the access rules of level 4. Starting at that level, groups grant access
+// UpgradeAccess switches the organization to the access rules of v0.5, under which groups grant access
 // only to users who are still managed by the identity provider. See directory.Rules.WithConvertedUsers.
 func (o *Organization) UpgradeAccess() {
 	o.access.rules = directory.NewRules(o.access.rules.Settings())

@@ -19,7 +19,7 @@ var (
 		lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 	})
 	// activityStart holds the time at which counting began, which tells a day without activity from a day without data.
-	// From level 12 on, each organization has exactly one record.
+	// From v0.19 on, each organization has exactly one record.
 	activityStart = declareTable(table[*directory.Time]{
 		frame: frameActivityStart, fields: func(f wire.Fields, at *directory.Time) { wire.Int(f, at) },
 		order: func(_, _ *directory.Time) bool { return false },
@@ -29,8 +29,8 @@ var (
 	})
 )
 
-// ActivityStart returns the time since which the organization's activity has been counted. It reports false below
-// level 12.
+// ActivityStart returns the time since which the organization's activity has been counted. It reports false before
+// v0.19.
 func (o *Organization) ActivityStart() (directory.Time, bool) {
 	if start, ok := activityStart.first(o); ok {
 		return *start, true
@@ -46,10 +46,10 @@ func (o *Organization) ActivityOn(day int64) (counts [directory.NumActivities]ui
 	return counts
 }
 
-// StartCountingActivity begins to count an organization's activity. It does nothing below level 12, or if the organization
-// has arrived with its own counts.
+// StartCountingActivity begins to count an organization's activity. It does nothing if the organization has
+// arrived with its own counts.
 func (s *State) StartCountingActivity(o *Organization) {
-	if _, started := o.ActivityStart(); !started && s.level >= wire.Level12 {
+	if _, started := o.ActivityStart(); !started {
 		activityStart.Put(o, new(s.at))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -52,7 +53,7 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 		return nil, err
 	}
 	o, ok := l.state.Organization(id)
-	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level < wire.Level7 {
+	if !ok || id == "" || l.state.OrganizationCount() != 1 || l.state.seq > maxArchiveSeq || l.state.level <= levels.V0_5 {
 		return nil, fmt.Errorf("%w: not an archive of organization %s", wire.ErrMalformed, id)
 	}
 	for _, kind := range historyLogs {

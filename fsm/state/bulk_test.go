@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // forkAcme returns a writable copy of a view, and its organization acme.
@@ -56,7 +56,7 @@ func TestClearSessions_keepsOtherOrganizationsAndPublishedViews(t *testing.T) {
 
 func TestAddEvents_skipsOnlyRowsThatTrimmingWouldDrop(t *testing.T) {
 	s, random := New(testIdentity), rand.New(rand.NewPCG(1, 1))
-	s.level = wire.Level13
+	s.level = levels.V0_19
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	maxSize := s.settings.FeedLimits(0).Size
 	text := strings.Repeat("x", 2*maxSize)
@@ -90,7 +90,7 @@ func haveSameEvents(a, b tree.Of[*event]) bool {
 
 func TestTryAddFirstMembers_matchesAddMember(t *testing.T) {
 	s := New(testIdentity)
-	s.level = wire.Level13
+	s.level = levels.V0_19
 	s.PutOrganization(&directory.Organization{ID: "acme"})
 	for group := directory.Number(1001); group < 1005; group++ {
 		var members []directory.Number

@@ -324,7 +324,7 @@ func (o *Organization) recordErasureForFeed(user *directory.User) {
 	}
 }
 
-// changesOf returns the Changes value for an organization, creating it if necessary. It returns nil below level 5,
+// changesOf returns the Changes value for an organization, creating it if necessary. It returns nil before v0.5,
 // because the feed was introduced at that level.
 func (s *State) changesOf(id directory.OrganizationID) *Changes {
 	if s.level < levels.V0_5 {

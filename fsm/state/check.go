@@ -52,7 +52,6 @@ func (v *View) CheckToDepth(depth CheckDepth) error {
 	c.checkRegionAudit(v)
 	c.checkRegionIndexes(v)
 	c.checkHistoryIndex(v)
-	c.assert(v.level >= 1, "invalid level %d", v.level)
 	c.assert(v.settings.Version <= v.seq, "the version of the region settings is ahead of the ledger's seq")
 	return c.err
 }

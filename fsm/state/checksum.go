@@ -2,11 +2,11 @@ package state
 
 import "crypto/sha256"
 
-// Checksum is a running hash over the entries that a ledger has applied since it reached level 9. Nodes with equal
+// Checksum is a running hash over the entries that a ledger has applied since it reached the level of v0.19. Nodes with equal
 // checksums have applied the same entries in the same order.
 type Checksum = [sha256.Size]byte
 
-// Checksum returns the ledger's running checksum. It is zero below level 9.
+// Checksum returns the ledger's running checksum. It is zero before v0.19.
 func (t *tables) Checksum() Checksum { return t.checksum }
 
 // AddToChecksum updates the running checksum with the data of one entry.

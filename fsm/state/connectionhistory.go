@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
-	"domicile/fsm/wire"
 )
 
 var connectionFacts = declareTable(table[*directory.ConnectionFact]{
@@ -90,7 +90,7 @@ func (o *Organization) isRestoredConnection(c *directory.Connection) bool {
 }
 
 func (s *State) putConnectionFact(o *Organization, fact directory.ConnectionFact) {
-	if s.level < wire.Level15 {
+	if s.level < levels.V0_41 {
 		return
 	}
 	// Clone the strings so that the fact does not keep a deleted connection's secrets in memory.

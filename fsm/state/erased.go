@@ -11,11 +11,10 @@ import (
 	"domicile/fsm/packed"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // erasedUsers records which users were erased. The records move with their organization. They are also kept after the
-// organization is deleted, because it may be restored from a backup. Records from before level 10 have no organization
+// organization is deleted, because it may be restored from a backup. Records from before v0.19 have no organization
 // ID and apply to all organizations.
 var erasedUsers = declareTable(table[*directory.ErasedUser]{
 	frame: frameErased, fields: record.Erased,
@@ -62,7 +61,7 @@ func accountKey(issuer, subject string) string {
 }
 
 func (e *erasure) recordUserID() {
-	if e.state.level < wire.Level7 {
+	if e.state.level < levels.V0_11 {
 		return
 	}
 	row := &directory.ErasedUser{User: directory.ResourceID(strings.Clone(string(e.user.ID))), At: e.state.at}
@@ -83,12 +82,10 @@ func (e *erasure) recordIdentifiers() {
 	if imported, ok := o.ImportRecord(e.user.ID); ok {
 		e.recordHash(erasedSCIMID, imported.SCIMID)
 	}
-	if e.state.level >= wire.Level22 { // The organization may connect to Google later.
-		for _, id := range o.retiredGoogleIDsOf(e.user) {
+	if e.state.level >= levels.V0_41 {
+		for _, id := range o.retiredGoogleIDsOf(e.user) { // The organization may connect to Google later.
 			e.recordHash(erasedGoogleID, id)
 		}
-	}
-	if e.state.level >= wire.Level23 {
 		for _, link := range o.RetiredLinksOf(e.user.ID) {
 			e.recordHash(erasedAccount, accountKey(link.Issuer, link.Subject))
 			e.recordHash(erasedAccount, accountKey(link.Issuer, link.Account.Other.Subject))
@@ -97,7 +94,7 @@ func (e *erasure) recordIdentifiers() {
 	e.recordNames(erasedName)
 	for _, name := range e.names {
 		switch shared := name.sharedSince != notShared; {
-		case e.state.level < wire.Level15 || name.isDisplayName:
+		case e.state.level < levels.V0_41 || name.isDisplayName:
 		case name.isLogin && shared:
 			e.recordHash(erasedShared, name.value)
 		case !name.isLogin && !shared:
@@ -142,7 +139,7 @@ func (t *tables) WasProviderIDErased(org directory.OrganizationID, id string) bo
 	return t.isErasedSince(org, erasedGoogleID, id, 0) || t.isErasedSince(org, erasedExternal, id, 0)
 }
 
-// WasAccountErased reports whether a user who was erased at level 23 or later had been linked to the subject at the issuer.
+// WasAccountErased reports whether a user who was erased from v0.41 on had been linked to the subject at the issuer.
 func (t *tables) WasAccountErased(org directory.OrganizationID, issuer, subject string) bool {
 	return t.isErasedSince(org, erasedAccount, accountKey(issuer, subject), 0)
 }
@@ -189,7 +186,7 @@ func (t *tables) isErasedSince(org directory.OrganizationID, kind, value string,
 	return ok && row.At >= since
 }
 
-// hasErasures reports whether any user was erased from the organization at level 10 or later.
+// hasErasures reports whether any user was erased from the organization from v0.19 on.
 func (t *tables) hasErasures(org directory.OrganizationID) bool {
 	if erasedUsers.Count(t) == 0 {
 		return false
@@ -213,7 +210,7 @@ func (s *State) DropErasures(org directory.OrganizationID) {
 }
 
 // DropErasuresOfExistingUsers deletes the erasure records of users who still exist in the organization. Such records
-// exist because, before level 10, erasing a user in a test copy also marked the original user as erased.
+// exist because, before v0.19, erasing a user in a test copy also marked the original user as erased.
 func (s *State) DropErasuresOfExistingUsers(o *Organization) {
 	if erasedUsers.Count(s) == 0 {
 		return

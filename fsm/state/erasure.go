@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 // erasure describes the erasure of one person. It is passed to every snapshot part. Each part must either remove the
@@ -54,7 +54,7 @@ func (e *erasure) run() {
 // the same person, with a different ID. The successor must not have been added to the organization yet.
 func (s *State) newErasure(o *Organization, user, successor *directory.User) *erasure {
 	e := &erasure{state: s, organization: o, user: user}
-	if s.level < wire.Level6 {
+	if s.level < levels.V0_11 {
 		return e
 	}
 	for _, name := range append(slices.Clone(user.Emails), user.UserName, user.UserNameKey) {
@@ -70,7 +70,7 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	for _, retired := range e.links {
 		e.addName(personName{value: retired.Account.Email, isLogin: true}, successor)
 	}
-	// The ledger did not record former names before level 10, so older names must be recovered from the logs.
+	// The ledger did not record former names before v0.19, so older names must be recovered from the logs.
 	for _, name := range slices.Concat(o.audit.findUserNames(user.ID), o.sync.findUserNames(user.ID)) {
 		e.addName(personName{value: name, isLogin: true}, successor)
 		e.addName(personName{value: directory.LowerASCII(name), isLogin: true}, successor)
@@ -80,9 +80,9 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	return e
 }
 
-// isFullErasure reports whether the ledger is at level 10 or later. Earlier levels erase less data, and their behavior
+// isFullErasure reports whether the ledger is from v0.19 on. Earlier levels erase less data, and their behavior
 // must not change.
-func (e *erasure) isFullErasure() bool { return e.state.level >= wire.Level10 }
+func (e *erasure) isFullErasure() bool { return e.state.level >= levels.V0_19 }
 
 func (e *erasure) addName(name personName, successor *directory.User) {
 	o, text := e.organization, name.value

@@ -5,11 +5,12 @@ import (
 	"fmt"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
 
-// writeEvents writes the region's feed. From level 17 on, an event that has a user's current record refers to it instead. Otherwise
+// writeEvents writes the region's feed. From v0.41 on, an event that has a user's current record refers to it instead. Otherwise
 // a full sync would double the snapshot, and the memory of a node that loads it.
 func writeEvents(f frameWriter, v *View) {
 	var o *Organization
@@ -19,7 +20,7 @@ func writeEvents(f frameWriter, v *View) {
 		if row.User != nil && (o == nil || o.record.ID != row.Organization) {
 			o, _ = v.Organization(row.Organization)
 		}
-		if v.level < wire.Level17 || row.User == nil || o == nil || !o.hasCurrentUser(row) {
+		if v.level < levels.V0_41 || row.User == nil || o == nil || !o.hasCurrentUser(row) {
 			writeRecord(f, frameEvent, record.EventRow, row)
 			continue
 		}

@@ -2,7 +2,7 @@ package state
 
 import (
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 // Limits on the work of one log entry. Sweeping an organization encodes a segment of each of its logs again.
@@ -31,7 +31,7 @@ func (t *tables) firstOverdueOrganization(now directory.Time) (directory.Organiz
 
 // hasExpiredHistory reports whether a sweep would drop log rows or events that have waited long enough.
 func (t *tables) hasExpiredHistory(now directory.Time) bool {
-	if t.level < wire.Level17 {
+	if t.level < levels.V0_41 {
 		return false
 	}
 	_, organization := t.firstOverdueOrganization(now)
@@ -39,10 +39,10 @@ func (t *tables) hasExpiredHistory(now directory.Time) bool {
 	return organization || event
 }
 
-// sweepHistory drops expired log rows and events, also of organizations that nobody writes to. Below level 17, only a write to a log
+// sweepHistory drops expired log rows and events, also of organizations that nobody writes to. Before v0.41, only a write to a log
 // trims it.
 func (s *State) sweepHistory() {
-	if s.level < wire.Level17 {
+	if s.level < levels.V0_41 {
 		return
 	}
 	s.updateHistoryIndex()
@@ -63,10 +63,10 @@ func (s *State) sweepHistory() {
 	s.trimRegionIndexes()
 }
 
-// sweepByErasing is sweepExpired for a table whose records end with an erasure. From level 17 on, the logs can be so long that the
+// sweepByErasing is sweepExpired for a table whose records end with an erasure. From v0.41 on, the logs can be so long that the
 // sweep is limited by its work. That is estimated from counts of rows, because segments may differ between nodes.
 func sweepByErasing[P any](s *State, t *table[P], erase func(*Organization, P)) {
-	if s.level < wire.Level17 {
+	if s.level < levels.V0_41 {
 		sweepExpired(s, t, erase)
 		return
 	}

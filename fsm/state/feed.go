@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // feed is an organization's part of the change feed.
@@ -37,9 +37,9 @@ func lessEventByNumber(a, b *event) bool {
 // events holds the feed rows of an organization or of the whole region, in position order.
 type events struct{ rows tree.Of[*event] }
 
-// feedLimits returns the limits on an organization's events. They grow with the organization from level 17 on.
+// feedLimits returns the limits on an organization's events. They grow with the organization from v0.41 on.
 func (t *tables) feedLimits(o *Organization) directory.FeedLimits {
-	if t.level < wire.Level17 {
+	if t.level < levels.V0_41 {
 		return t.settings.FeedLimits(0)
 	}
 	return t.settings.FeedLimits(o.everCreated())
@@ -88,7 +88,7 @@ func (f *feed) isInUserIndex(e *event) bool {
 // AddEvents appends an organization's new events to the feed, and then resets the organization's recorded changes. If
 // the organization was deleted, o must be nil.
 func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
-	if o != nil && s.level >= wire.Level17 {
+	if o != nil && s.level >= levels.V0_41 {
 		rows = s.addSessionEvents(o, rows)
 	}
 	for _, row := range s.skipOverflowingEvents(o, rows) {
@@ -177,7 +177,7 @@ func (s *State) sweepDeletedOrganizationEvents() {
 			return
 		}
 		tree.Delete(&s.events.rows, oldest)
-		if s.level >= wire.Level10 && oldest.common.Organization != "" {
+		if s.level >= levels.V0_19 && oldest.common.Organization != "" {
 			// Only real events count as swept. Placeholders have no organization and are skipped.
 			s.eventsSwept = laterOf(s.eventsSwept, oldest.position())
 		}
@@ -209,12 +209,12 @@ const trimInterval = 256
 
 // trimRegionEvents drops the oldest events in the region if the total size of all feeds exceeds the limit.
 func (s *State) trimRegionEvents() {
-	if s.seq%trimInterval != 0 || s.level < wire.Level7 {
+	if s.seq%trimInterval != 0 || s.level < levels.V0_11 {
 		return
 	}
 	s.updateHistoryIndex()
 	users := s.history.everCreated
-	if s.level < wire.Level17 {
+	if s.level < levels.V0_41 {
 		users = 0
 	}
 	excess := s.history.feedSize - s.settings.RegionFeedLimits(users).Size

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	s := New(testIdentity)
-	s.level = wire.Level6
+	s.level = levels.V0_5
 	maxSize := s.settings.FeedLimits(0).Size
 	nearlyFull := strings.Repeat("x", maxSize-1000)
 	for i := range trimInterval {
@@ -28,9 +28,9 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 	}
 	before := s.Publish()
 	if s.BeginEntry(1); s.events.rows.Len() != trimInterval {
-		t.Error("events were dropped at level 6, but an older release would keep them")
+		t.Error("events were dropped at the level of v0.5, which keeps them")
 	}
-	s.level = wire.Level7
+	s.level = levels.V0_11
 	s.BeginEntry(2)
 	if count, dropped := s.events.rows.Len(), s.Publish().Feed().DroppedUpTo; count != directory.MaxFullFeeds ||
 		dropped.Seq != trimInterval-directory.MaxFullFeeds || before.Feed().DroppedUpTo.Seq != 0 {
@@ -40,7 +40,7 @@ func TestRegionEvents_stayWithinSizeLimit(t *testing.T) {
 
 func TestRegionSessionEvents_stayWithinLimit(t *testing.T) {
 	s := New(testIdentity)
-	s.level = wire.Level17
+	s.level = levels.V0_41
 	s.PutSettings(&directory.Settings{SettingsFields: directory.SettingsFields{EventMegabytes: 1}})
 	var ends []directory.EventPosition
 	for i := range directory.MaxFullFeeds + 2 {

@@ -5,9 +5,9 @@ import (
 	"math"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 	"domicile/internal/collections"
 )
 
@@ -40,7 +40,7 @@ func (t *tables) eventsDroppedUpTo() directory.EventPosition {
 
 // EndOfFeed returns the position after the last event in the region's feed.
 func (s *State) EndOfFeed() directory.EventPosition {
-	if last, ok := s.events.rows.Max(); ok && s.level < wire.Level17 {
+	if last, ok := s.events.rows.Max(); ok && s.level < levels.V0_41 {
 		return last.lastPosition() // even if a later event was dropped
 	}
 	s.updateHistoryIndex()
@@ -52,7 +52,7 @@ func (f Feed) CompleteAfter() directory.EventPosition {
 	return laterOf(f.DroppedUpTo, f.SessionsDroppedUpTo)
 }
 
-// WithoutSessions returns the feed without the ends of sessions. It keeps those from below level 17, which are among the other events.
+// WithoutSessions returns the feed without the ends of sessions. It keeps those from before v0.41, which are among the other events.
 func (f Feed) WithoutSessions() Feed { return Feed{DroppedUpTo: f.DroppedUpTo, rows: f.rows} }
 
 // After iterates over the rows that contain events after the given position. A row can contain events for many users, so the first

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 var formerNames = declareTable(table[*directory.FormerName]{
@@ -63,7 +63,7 @@ func (o *Organization) FormerNamesOf(user directory.ResourceID) iter.Seq[*direct
 // RecordFormerNames compares a user's old and current records, and stores each user name, email address and external ID
 // that was removed.
 func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
-	if s.level < wire.Level10 {
+	if s.level < levels.V0_19 {
 		return
 	}
 	user, ok := o.User(old.ID)
@@ -76,7 +76,7 @@ func (s *State) RecordFormerNames(o *Organization, old *directory.User) {
 	removed := slices.DeleteFunc(append([]string{old.UserNameKey}, old.Emails...), func(name string) bool {
 		return name == user.UserNameKey || slices.Contains(user.Emails, name)
 	})
-	if s.level >= wire.Level16 { // Aliases must not evict the external ID, user name and primary address of the same change.
+	if s.level >= levels.V0_41 { // Aliases must not evict the external ID, user name and primary address of the same change.
 		removed = removed[:min(len(removed), directory.MaxFormerNames-1)]
 	}
 	for _, name := range removed {

@@ -128,7 +128,7 @@ func (o *Organization) GoogleLinkOf(user directory.ResourceID) *directory.Link {
 	return nil
 }
 
-// The rest of this file reads a managed ID as a binding where none is stored, as in the records of levels 20 to 24.
+// The rest of this file reads a managed ID as a binding where none is stored, as in the records of v0.41.
 
 // findManagedGoogleUser returns the unbound user whose externalId is a managed ID, or nil.
 func (o *Organization) findManagedGoogleUser(account string) (found *directory.User) {

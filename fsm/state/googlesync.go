@@ -7,7 +7,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/record"
-	"domicile/fsm/wire"
 )
 
 var (
@@ -148,14 +147,9 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 		return
 	}
 	names := []string{o.GoogleIDOf(user)}
-	if s.level < wire.Level21 && user.ExternalID != "" && o.GoogleAccount(user.ExternalID).Managed {
-		names[0] = user.ExternalID // Earlier levels take a released address for an ID.
-	}
 	if names[0] != "" {
 		s.ReleaseGoogleAddress(o, user)
-		if s.level >= levels.V0_41 { // A managed externalId can be another person's.
-			names = slices.Concat(names, o.linkedGoogleIDsOf(user), o.retiredGoogleIDsOf(user))
-		}
+		names = slices.Concat(names, o.linkedGoogleIDsOf(user), o.retiredGoogleIDsOf(user)) // A managed externalId can be another person's.
 	} else if _, isInvited := o.Invitation(user.ID); !isInvited { // Withdrawing an invitation removes nobody.
 		names = append([]string{user.ExternalID, user.UserNameKey, user.Email()}, o.retiredGoogleIDsOf(user)...)
 	}
@@ -173,7 +167,7 @@ func (s *State) ExcludeFromGoogleSync(o *Organization, user *directory.User) {
 // ReleaseGoogleAddress records that a user is known by Google ID. An erasure of the user then does not keep out the next holder of
 // the address.
 func (s *State) ReleaseGoogleAddress(o *Organization, user *directory.User) {
-	if s.level >= wire.Level21 && !isGoogleAddress(user.UserNameKey) {
+	if !isGoogleAddress(user.UserNameKey) {
 		return // The record would pass for that of a Google ID.
 	}
 	GoogleAccounts.Put(o, &directory.GoogleAccount{Key: directory.GoogleKey(o.record.ID, user.UserNameKey), Managed: true})

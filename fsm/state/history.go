@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/wire"
 )
@@ -27,7 +28,7 @@ type logKind struct {
 	name      string
 	of        func(*Organization) *packed.Log
 	format    anyFormat
-	retention func(s *directory.Settings, users int) directory.Retention // from level 17 on
+	retention func(s *directory.Settings, users int) directory.Retention // from v0.41 on
 	checkRows func(*checker, *Organization) error                        // calls packed.Format.Check
 	dropFirst func(*State, *Organization)                                // nil if nothing else depends on the rows
 
@@ -76,7 +77,7 @@ func (k *logKind) makeRoom(s *State, o *Organization) { k.trim(s, o, directory.I
 func (o *Organization) everCreated() int { return int(o.next) - 1 }
 
 // isLogLocal reports whether snapshots store new rows separately instead of in segments. See packed.Format.Append.
-func (t *tables) isLogLocal() bool { return t.level < wire.Level17 }
+func (t *tables) isLogLocal() bool { return t.level < levels.V0_41 }
 
 // HistoryBytes returns an upper bound of the bytes that segments take in the organization's archive. It is the same on every node.
 func (o *Organization) HistoryBytes() (size int) {

@@ -8,7 +8,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // Keys holds the API keys, setup links and one-time console links of the region and of all organizations. Region-level
@@ -59,7 +58,7 @@ func (t *tables) KeyByActor(organization directory.OrganizationID, actor string)
 }
 
 // CreatorsOf returns the chain of actors that created a key, in the format of directory.KeyFields.Creators. The list is
-// never empty. Keys created before level 10 record only their direct creator, so CreatorsOf rebuilds their chain one
+// never empty. Keys created before v0.19 record only their direct creator, so CreatorsOf rebuilds their chain one
 // creator at a time. It stops early if a key in the chain has been deleted.
 func (t *tables) CreatorsOf(key *directory.Key) []string {
 	var chain []string
@@ -74,13 +73,10 @@ func (t *tables) CreatorsOf(key *directory.Key) []string {
 	return slices.Concat(key.Creators, chain)
 }
 
-// KeyFieldsForRestore returns the fields needed to recreate a key in a ledger at the given level. The key must come
-// from this view. The fields preserve the key's original creators, so that restoring a key does not make the caller its
-// creator.
-func (t *tables) KeyFieldsForRestore(key *directory.Key, level uint64) directory.KeyFields {
+// KeyFieldsForRestore returns the fields needed to recreate a key of this view. They preserve the key's original creators, so that
+// restoring a key does not make the caller its creator.
+func (t *tables) KeyFieldsForRestore(key *directory.Key) directory.KeyFields {
 	fields := key.KeyFields
-	if level >= wire.Level10 {
-		fields.Creators = t.CreatorsOf(key)
-	}
+	fields.Creators = t.CreatorsOf(key)
 	return fields
 }

@@ -103,7 +103,7 @@ func dropFormerBreakGlass(t *table[*lastSignIn], o *Organization) {
 	t.deleteAll(o, slices.Values(former))
 }
 
-// CoverAllSignIns records that a new organization has had no sign-ins. It does nothing below level 25.
+// CoverAllSignIns records that a new organization has had no sign-ins. It does nothing before v0.42.
 func (s *State) CoverAllSignIns(o *Organization) {
 	if s.level >= levels.V0_42 {
 		signInCoverage.Put(o, new(directory.Time))
@@ -111,9 +111,9 @@ func (s *State) CoverAllSignIns(o *Organization) {
 }
 
 // QueueSignInBacklog lets the following entries fill an organization's last sign-ins from its log, unless that was done before. It
-// does nothing below level 25, and does not write to o.
+// does not write to o.
 func (s *State) QueueSignInBacklog(o *Organization) {
-	if s.level >= levels.V0_42 && signInCoverage.Count(o) == 0 {
+	if signInCoverage.Count(o) == 0 {
 		signInBacklogs.Put(s, &signInBacklog{organization: o.record.ID})
 	}
 }
@@ -177,7 +177,7 @@ type LastSignIns struct {
 // maxSignInSearches is the number of users for whom the log's index is searched. For more, one scan of the log is cheaper.
 const maxSignInSearches = 100
 
-// LastSignIns returns the organization's last sign-ins. Below level 25, and until the table has been filled, they come from the log.
+// LastSignIns returns the organization's last sign-ins. Before v0.42, and until the table has been filled, they come from the log.
 func (o *Organization) LastSignIns() *LastSignIns {
 	if since, ok := signInCoverage.first(o); ok {
 		return &LastSignIns{o: o, since: *since, isComplete: true}

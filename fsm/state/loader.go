@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -121,11 +122,8 @@ var isCopiedByReader = [256]bool{
 }
 
 func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
-	if frameLogSegment <= tag && tag <= frameCurrentUserEvent && l.state.level < wire.Level17 { // An older node would reject it.
-		return false, fmt.Errorf("%w: frame %d requires level 17", wire.ErrMalformed, tag)
-	}
-	if l.archive && (tag == frameRetiredCredential || tag == frameSyncContact) && l.state.level < wire.Level18 {
-		return false, fmt.Errorf("%w: frame %d requires level 18", wire.ErrMalformed, tag)
+	if frameLogSegment <= tag && tag <= frameSyncContact && l.archive && l.state.level <= levels.V0_19 {
+		return false, fmt.Errorf("%w: frame %d is newer than the archive's level", wire.ErrMalformed, tag)
 	}
 	if l.shouldSkip(tag) {
 		return false, nil
@@ -186,6 +184,10 @@ func (l *loader) readHeader(r *wire.Reader) error {
 	l.state.level = r.Uint()
 	if l.state.level > l.maxLevel {
 		return UnsupportedLevelError{Have: l.maxLevel, Got: l.state.level}
+	}
+	// A released ledger's log may end in the arrival of any archive, so only the service that imports one checks its level.
+	if err := levels.CheckReleased(l.state.level); err != nil && r.Err() == nil && !l.archive {
+		return err
 	}
 	l.state.seq = r.Uint()
 	l.state.at = directory.Time(r.Int())

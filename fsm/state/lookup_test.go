@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 func joinOrganizations(organizations iter.Seq[*Organization]) string {
@@ -21,7 +21,7 @@ func joinOrganizations(organizations iter.Seq[*Organization]) string {
 // newInvitingState returns a state with organizations a and b, both named Müller, that have invited ann.
 func newInvitingState() *State {
 	s := New(testIdentity)
-	s.level = wire.Level16
+	s.level = levels.V0_41
 	for _, id := range []directory.OrganizationID{"b", "a"} {
 		s.PutOrganization(&directory.Organization{
 			ID: id, OrganizationFields: directory.OrganizationFields{Slug: string(id), Name: "Müller"},

@@ -84,7 +84,7 @@ func (o *Organization) LossSteps(loss uint64) iter.Seq[*directory.LossStep] {
 		func(s *directory.LossStep) bool { return s.Loss == loss })
 }
 
-// LossStep returns a step of a loss. Steps were not stored before level 6.
+// LossStep returns a step of a loss. Steps were not stored before v0.11.
 func (o *Organization) LossStep(loss uint64, number uint32) (*directory.LossStep, bool) {
 	return o.losses.steps.Get(&directory.LossStep{Loss: loss, Number: number})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
@@ -46,7 +47,7 @@ func lossFields(f wire.Fields, l *lossFrame) {
 	wire.Text(f, &l.RestoredBy)
 	wire.DeltaList(f, &l.users)
 	wire.UintList(f, &l.groups)
-	f.Later(wire.Level6, func(f wire.Fields) {
+	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Uint(f, &l.Regranted)
 		wire.Uint(f, &l.Steps)
 		wire.UintList(f, &l.stepNumbers)

@@ -14,7 +14,7 @@ type groupMember struct{ group, member directory.Number }
 // memberGroup is an entry in the membership index that is sorted by member.
 type memberGroup struct {
 	member, group directory.Number
-	since         uint32 // start of the membership in Unix seconds; 0 if the member was added before level 4
+	since         uint32 // start of the membership in Unix seconds; 0 if the member was added before v0.5
 }
 
 func lessGroupMember(x, y groupMember) bool {

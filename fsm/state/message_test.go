@@ -5,11 +5,10 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
-	"domicile/fsm/wire"
 )
 
 func TestAddMessage_burstOfLogoutsKeepsMessagesOfOtherOrganizations(t *testing.T) {
-	for level, want := range map[uint64]int{wire.Level13: 100, levels.V0_19: 200} {
+	for level, want := range map[uint64]int{levels.V0_11: 100, levels.V0_19: 200} {
 		s := New(testIdentity)
 		s.level = level
 		add := func(organization directory.OrganizationID, count int) {

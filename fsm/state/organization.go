@@ -30,7 +30,7 @@ type Organization struct {
 	parentSets     *recordSets // the region's record sets; used only to update the region-wide indexes
 	schemasVersion uint64      // seq of the last command that wrote or deleted a schema
 	// neverConnected is true if the organization is known to have never had a connection. It is false if the history is
-	// unknown: the organization was created below level 11, was loaded from an archive, or its region was restored.
+	// unknown: the organization was created before v0.19, was loaded from an archive, or its region was restored.
 	neverConnected bool
 
 	signIns [AnyOutcome]packed.Log

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"iter"
 
+	"domicile/fsm/levels"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // replaceEventsWithPlaceholders replaces the events of a deleted organization with one empty row per command. A
 // consumer can then resume even if its cursor points to one of those events.
 func (s *State) replaceEventsWithPlaceholders(o *Organization) {
-	if dropped := o.feed.droppedUpTo; s.level >= wire.Level17 && s.retentionTime(s.at) >= dropped.At+s.feedLimits(o).Age {
+	if dropped := o.feed.droppedUpTo; s.level >= levels.V0_41 && s.retentionTime(s.at) >= dropped.At+s.feedLimits(o).Age {
 		s.eventsSwept = laterOf(s.eventsSwept, dropped) // A reader of an idle region may still be at the last expired event.
 	}
 	putPlaceholders(&s.events.rows, o.events.rows.All())

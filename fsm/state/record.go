@@ -40,14 +40,14 @@ func organizationFields(f wire.Fields, d *Organization) {
 		wire.TextList(f, &o.BreakGlass)
 		f.Bool(&o.Phone.MayChange)
 		f.Bool(&o.Phone.MustConfirm)
-		f.Later(wire.Level4, func(f wire.Fields) {
+		f.Later(levels.V0_5, func(f wire.Fields) {
 			wire.List(f, &o.RootMoves, record.RootEmailChange)
 			wire.Int(f, &o.SCIMSince)
 			wire.Text(f, &o.SCIMNote)
 			f.Later(levels.V0_5, func(f wire.Fields) {
 				f.Bool(&o.Suspended)
 				record.EventPosition(f, &d.feed.droppedUpTo)
-				f.Later(wire.Level6, func(f wire.Fields) {
+				f.Later(levels.V0_11, func(f wire.Fields) {
 					wire.Int(f, &d.sync.counts.Dropped)
 					record.LaterOrganizationFields(f, &o.OrganizationFields, &d.neverConnected)
 				})
@@ -70,10 +70,10 @@ func groupFields(f wire.Fields, g *groupFrame) {
 	wire.Int(f, &g.Modified)
 	wire.Uint(f, &g.Version)
 	wire.DeltaList(f, &g.members)
-	f.Later(wire.Level4, func(f wire.Fields) {
+	f.Later(levels.V0_5, func(f wire.Fields) {
 		wire.Text(f, &g.Former)
 		wire.UintList(f, &g.since)
-		f.Later(wire.Level13, func(f wire.Fields) { wire.Text(f, &g.Connection) })
+		f.Later(levels.V0_19, func(f wire.Fields) { wire.Text(f, &g.Connection) })
 	})
 	if f.IsReading() {
 		g.ID = directory.ResourceID(strings.Clone(string(g.ID)))

@@ -25,7 +25,7 @@ func (t *tables) LatestBackup() *directory.Backup { return t.backup }
 // PutLatestBackup replaces the record of the region's latest backup.
 func (s *State) PutLatestBackup(backup *directory.Backup) { s.backup = backup }
 
-// BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before level 9. The time never
+// BootstrappedAt returns the time when the ledger was bootstrapped, or 0 if that was before v0.19. The time never
 // changes, even across a restore, so it distinguishes two ledgers with the same cluster ID. A cluster ID is reused if
 // the nodes lose their data and bootstrap a new, empty ledger.
 func (t *tables) BootstrappedAt() directory.Time { return t.founded }

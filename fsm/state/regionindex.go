@@ -7,7 +7,7 @@ import (
 	"domicile/fsm/packed"
 )
 
-// From level 17 on, two packed indexes tell the region's feed which organization has rows at which seq. The feed therefore need
+// From v0.41 on, two packed indexes tell the region's feed which organization has rows at which seq. The feed therefore need
 // not visit every organization.
 const (
 	logIndex     = iota // a row for each command that wrote to an audit log or a sign-in log

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // This file stores the access that an owner restored from a loss. Restored memberships are kept apart from regular
@@ -174,7 +174,7 @@ func (s *State) DropRestoredGrants(
 }
 
 // deleteRestoredTeamIfUnused deletes the stored record of a group's team if the team has no grants left and nothing else needs
-// the record. From level 18 on, a team that would disappear with its record is deleted only if it was restored with the grant.
+// the record. From v0.41 on, a team that would disappear with its record is deleted only if it was restored with the grant.
 // Any other may have been kept in a switch to manual mode.
 func (s *State) deleteRestoredTeamIfUnused(o *Organization, dropped *directory.Grant) {
 	id := dropped.Team
@@ -183,7 +183,7 @@ func (s *State) deleteRestoredTeamIfUnused(o *Organization, dropped *directory.G
 	if !stored || !hasGroup || o.access.rules.Settings().MapsToTeam(id) {
 		return
 	}
-	if s.level >= wire.Level18 && !o.access.rules.HasAutoTeam(group) && team.Created != dropped.Created {
+	if s.level >= levels.V0_41 && !o.access.rules.HasAutoTeam(group) && team.Created != dropped.Created {
 		return
 	}
 	for range o.TeamGrants(id) {

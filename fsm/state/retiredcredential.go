@@ -7,7 +7,6 @@ import (
 	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 var (
@@ -92,7 +91,7 @@ func (s *State) RetireSCIMClient(o *Organization, client *directory.SCIMClient) 
 
 // RetireSCIMSecret remembers a client's secret. An expired secret may have a record already, which shows that it was reported.
 func (s *State) RetireSCIMSecret(o *Organization, client *directory.SCIMClient, hash directory.Hash, end directory.CredentialEnd) {
-	if _, exists := o.RetiredCredential(hash); !exists || s.level < wire.Level19 {
+	if _, exists := o.RetiredCredential(hash); !exists {
 		s.retireCredential(o, directory.RetiredCredential{
 			Hash: hash, Kind: directory.CredentialClientSecret, ID: string(client.ID), Name: client.Name, End: end,
 			Created: client.Created, LastUsed: client.LastUsed, Client: client.ID,
@@ -112,9 +111,9 @@ func (o *Organization) ClientWithExpiredSecret(hash directory.Hash, now director
 	return nil, false
 }
 
-// retireCredential adds a record from level 18 on. At the limit, it evicts the oldest record of the same kind.
+// retireCredential adds a record from v0.41 on. At the limit, it evicts the oldest record of the same kind.
 func (s *State) retireCredential(o *Organization, c directory.RetiredCredential) {
-	if s.level < wire.Level18 {
+	if s.level < levels.V0_41 {
 		return
 	}
 	if s.level < levels.V0_42 {

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 var (
@@ -72,12 +72,12 @@ func (o *Organization) RetiredLinksByEmail(address string) iter.Seq[*directory.R
 		func(r *directory.RetiredLink) bool { return r.Account.Email == address })
 }
 
-// RetireLink ends a link. Below level 15, nothing of the link is kept. The link's connection must not have been changed or
+// RetireLink ends a link. Before v0.41, nothing of the link is kept. The link's connection must not have been changed or
 // deleted yet.
 func (s *State) RetireLink(o *Organization, link *directory.Link, cause directory.RetirementCause) {
 	Links.Delete(o, link)
 	connection, ok := o.Connection(link.Connection)
-	if !ok || s.level < wire.Level15 {
+	if !ok || s.level < levels.V0_41 {
 		return
 	}
 	RetiredLinks.Put(o, &directory.RetiredLink{Link: *link.WithSource(connection), ClientID: connection.ClientID, Cause: cause, Seq: s.seq})

@@ -9,7 +9,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// From level 17 on, session.ended events are kept in a packed log with its own limit. They far outnumber all other events, and would
+// From v0.41 on, session.ended events are kept in a packed log with its own limit. They far outnumber all other events, and would
 // otherwise evict them. Readers see one feed.
 
 var sessionEventFormat = &packed.Format[directory.EventRow]{

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
-	"domicile/fsm/wire"
 )
 
 // groupConfirmations has a record for each user who has groups from sign-ins through a connection. The record stays while the
@@ -98,7 +98,7 @@ func (s *State) RevokeSignInGroups(o *Organization, id directory.ConnectionID, u
 
 // holdOverrides lets the selected overrides outlast the user's memberships in the groups of a connection.
 func (s *State) holdOverrides(o *Organization, id directory.ConnectionID, user directory.Number, selects func(*directory.Grant) bool) {
-	if _, hasGroups := o.GroupConfirmation(id, user); !hasGroups || s.Level() < wire.Level15 {
+	if _, hasGroups := o.GroupConfirmation(id, user); !hasGroups || s.Level() < levels.V0_41 {
 		return
 	}
 	for _, override := range o.overridesOf(user) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 func putNamedOrganization(s *State, id directory.OrganizationID, name string) *Organization {
@@ -38,7 +38,7 @@ func TestSelectOrganizations_followsWritesAndSnapshots(t *testing.T) {
 	if err := after.WriteSnapshot(&snapshot); err != nil {
 		t.Fatal(err)
 	}
-	restored, err := Restore(&snapshot, testIdentity, wire.Level17)
+	restored, err := Restore(&snapshot, testIdentity, levels.V0_41)
 	if err != nil {
 		t.Fatal(err)
 	}

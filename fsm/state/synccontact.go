@@ -2,8 +2,8 @@ package state
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
-	"domicile/fsm/wire"
 )
 
 // syncContacts has at most one record. It moves to another region, although the tokens do not, so that an identity provider that
@@ -17,7 +17,7 @@ var syncContacts = declareTable(table[*directory.SyncContact]{
 	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
 })
 
-// SyncContact returns the summary of the identity provider's requests. It is zero below level 18.
+// SyncContact returns the summary of the identity provider's requests. It is zero before v0.41.
 func (o *Organization) SyncContact() directory.SyncContact {
 	if contact, ok := syncContacts.first(o); ok {
 		return *contact
@@ -26,7 +26,7 @@ func (o *Organization) SyncContact() directory.SyncContact {
 }
 
 // LastSyncRequestTime returns the time of the last SCIM request with a valid token, or 0 if none is known. A request from before
-// level 18 is known only for as long as its token exists.
+// v0.41 is known only for as long as its token exists.
 func (o *Organization) LastSyncRequestTime() directory.Time {
 	last := o.SyncContact().LastRequest
 	if last != 0 {
@@ -40,9 +40,9 @@ func (o *Organization) LastSyncRequestTime() directory.Time {
 	return last
 }
 
-// PutSyncContact replaces the summary of the identity provider's requests. It does nothing below level 18.
+// PutSyncContact replaces the summary of the identity provider's requests. It does nothing before v0.41.
 func (s *State) PutSyncContact(o *Organization, contact directory.SyncContact) {
-	if s.level >= wire.Level18 && contact != o.SyncContact() {
+	if s.level >= levels.V0_41 && contact != o.SyncContact() {
 		syncContacts.Put(o, &contact)
 	}
 }

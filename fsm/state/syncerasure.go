@@ -6,7 +6,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/packed"
-	"domicile/fsm/wire"
 )
 
 // findUserNames returns the user names that appear in the logged changes to the given user.
@@ -103,7 +102,7 @@ func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
 // isUserNameOf reports whether a row's request had the erased user's user name, and came after that user's creation. A user name is
 // unique, so it counts even if another user has the same value as an address.
 func (e *erasure) isUserNameOf(row *directory.SyncRow) bool {
-	return e.state.level >= wire.Level15 && row.Resource == "User" && row.At >= e.user.Created &&
+	return e.state.level >= levels.V0_41 && row.Resource == "User" && row.At >= e.user.Created &&
 		directory.LowerASCII(row.Name) == e.user.UserNameKey
 }
 

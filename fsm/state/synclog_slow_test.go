@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 var (
@@ -82,7 +82,7 @@ func TestSyncLog_evictionIsDeterministicAcrossRestore(t *testing.T) {
 		p.appendRows(directory.MaxSyncFailures/9, "failure", failedRow)
 		p.advanceDays(1)
 		snapshot := takeSnapshot(t, p.State)
-		restored, err := Restore(bytes.NewReader(snapshot), testIdentity, wire.Level6)
+		restored, err := Restore(bytes.NewReader(snapshot), testIdentity, levels.V0_11)
 		if err != nil || !bytes.Equal(takeSnapshot(t, restored), snapshot) {
 			t.Fatalf("day %d: the restored log differs (%v)", day, err)
 		}

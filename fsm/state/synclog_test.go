@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/wire"
+	"domicile/fsm/levels"
 )
 
 // syncLogFixture simulates an identity provider that writes to a sync log. It has its own clock.
@@ -18,7 +18,7 @@ type syncLogFixture struct {
 
 func newSyncLogFixture(t testing.TB) *syncLogFixture {
 	p := &syncLogFixture{New(testIdentity), t, directory.StartOfDay(20_000)}
-	p.SetLevel(wire.Level6)
+	p.SetLevel(levels.V0_11)
 	p.PutOrganization(&directory.Organization{ID: "acme"})
 	return p
 }

@@ -12,7 +12,7 @@ var testCopyMarks = declareTable(table[*bool]{
 	lifeCycle:      lifeCycle{moved, copied, restored, deleted},
 })
 
-// IsTestCopy reports whether the organization is a test copy. Data from below level 16 has no mark. There, a test copy is
+// IsTestCopy reports whether the organization is a test copy. Data from before v0.41 has no mark. There, a test copy is
 // recognized by the first row of its audit log, until that row is evicted.
 func (o *Organization) IsTestCopy() bool {
 	if testCopyMarks.Count(o) > 0 {
@@ -24,5 +24,5 @@ func (o *Organization) IsTestCopy() bool {
 	return false
 }
 
-// MarkTestCopy stores that the organization is a test copy. It requires level 16.
+// MarkTestCopy stores that the organization is a test copy.
 func (o *Organization) MarkTestCopy() { testCopyMarks.Put(o, new(true)) }

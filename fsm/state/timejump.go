@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/wire"
 )
 
-// timeCorrections holds the latest jump and the latest repair of the ledger's time. Both are zero below level 25.
+// timeCorrections holds the latest jump and the latest repair of the ledger's time. Both are zero before v0.42.
 type timeCorrections struct {
 	jump   directory.TimeJump
 	repair directory.TimeRepair

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -158,7 +159,7 @@ func (s *State) PutTombstone(o *Organization, roster *Roster, copyName string, f
 	for account := range o.RefusedAccounts() {
 		t.RefusedAccounts = append(t.RefusedAccounts, account.ID)
 	}
-	if s.level >= wire.Level10 {
+	if s.level >= levels.V0_19 {
 		s.addTombstoneDetails(t, o)
 		t.Credentials = append(t.Credentials, roster.users...)
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -10,14 +11,14 @@ import (
 type usedTransaction struct {
 	hash    directory.Hash
 	expires directory.Time
-	seq     uint64 // seq of the command that consumed an authorization code; 0 for other transactions, and below level 11
+	seq     uint64 // seq of the command that consumed an authorization code; 0 for other transactions, and before v0.19
 }
 
 var transactions = declareTable(table[*usedTransaction]{
 	frame: frameTransaction, fields: func(f wire.Fields, t *usedTransaction) {
 		f.Fixed(t.hash[:])
 		wire.Int(f, &t.expires)
-		f.Later(wire.Level11, func(f wire.Fields) { wire.Uint(f, &t.seq) })
+		f.Later(levels.V0_19, func(f wire.Fields) { wire.Uint(f, &t.seq) })
 	},
 	order: func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
 	// Add 1 because the transaction is still valid at exactly t.expires.
@@ -40,7 +41,7 @@ func (s *State) MarkTransactionUsed(hash directory.Hash, expires directory.Time)
 
 // MarkCodeUsed is like MarkTransactionUsed, but also records the seq of the command that consumed an authorization code.
 func (s *State) MarkCodeUsed(hash directory.Hash, expires directory.Time, seq uint64) {
-	if s.Level() < wire.Level11 {
+	if s.Level() < levels.V0_19 {
 		seq = 0
 	}
 	transactions.Put(s, &usedTransaction{hash: hash, expires: expires, seq: seq})

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
 )
@@ -68,7 +69,7 @@ func lessName(a, b nameRow) bool { return a.name < b.name }
 func newTables(identity Identity) tables {
 	return tables{
 		identity:      identity,
-		level:         1,
+		level:         levels.First,
 		settings:      new(directory.Settings),
 		backup:        new(directory.Backup),
 		history:       newHistoryIndex(),

@@ -213,11 +213,11 @@ func TestWriter_tracksRequiredLevel(t *testing.T) {
 		return func(f wire.Fields) {
 			f.Later(levels.V0_2, func(f wire.Fields) {
 				wire.Uint(f, &second)
-				f.Later(wire.Level3, func(f wire.Fields) { wire.Uint(f, &third) })
+				f.Later(levels.V0_5, func(f wire.Fields) { wire.Uint(f, &third) })
 			})
 		}
 	}
-	for _, c := range []struct{ second, third, level uint64 }{{0, 0, 0}, {1, 0, 2}, {0, 1, 3}, {1, 1, 3}} {
+	for _, c := range []struct{ second, third, level uint64 }{{0, 0, 0}, {1, 0, 2}, {0, 1, 5}, {1, 1, 5}} {
 		fields := record(c.second, c.third)
 		for name, write := range map[string]func(wire.Fields){
 			"alone":   fields,

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"domicile/cmd/domicile/node/config"
-	"domicile/fsm/command"
 	"domicile/fsm/levels"
 	build "domicile/internal/release"
 	"domicile/test/region"
@@ -263,9 +262,6 @@ func upgradeSteps(
 	}
 	// expected status of endQuietMode during the upgrade; it requires level 6, and level 7 added no requests to test
 	earlyStatus := http.StatusNoContent
-	if level < command.Level6 {
-		earlyStatus = http.StatusServiceUnavailable
-	}
 	return []upgradeStep{
 		{"clients are running", func(ctx context.Context) error { return sleep(ctx, 2*time.Second) }, always},
 		{"the old release syncs an organization from Google", func(ctx context.Context) error {

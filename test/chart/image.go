@@ -10,8 +10,8 @@ import (
 	"regexp"
 )
 
-// buildImage creates a minimal container image in dir. It contains only what the chart uses: the binary, and a shell
-// with its libraries.
+// buildImage creates a minimal container image in dir. It contains only the binary, and a shell with its libraries
+// for the init container of the test values.
 func buildImage(ctx context.Context, binary, dir string) error {
 	libraries, err := exec.CommandContext(ctx, "ldd", "/bin/sh").Output()
 	files := map[string]string{"/usr/bin/domicile": binary, "/bin/sh": "/bin/sh"}

@@ -48,15 +48,7 @@ spec:
       containers:
         - name: check
           {{- include "domicile.container" . | nindent 10 }}
-          command:
-            - /bin/sh
-            - -c
-            - |
-              help=$(/usr/bin/domicile serve --help) || exit
-              case $help in
-                *--check-config*) exec /usr/bin/domicile serve --check-config --config /etc/domicile/domicile.yaml ;;
-                *) echo "not checked: images up to v0.11 support only check: files" ;;
-              esac
+          command: [/usr/bin/domicile, serve, --check-config, --config, /etc/domicile/domicile.yaml]
           env:
             - {name: NODE, value: {{ .Release.Name }}-0}
             {{- range deepCopy (.Values.extraEnv | default list) }}

@@ -169,8 +169,8 @@ func (s *Scheduler) runLoop(ctx context.Context, j job) {
 	}
 }
 
-// regionLevel returns the ledger level from this node's local view, or 0 if the level is unknown. Because some jobs
-// require a minimum level, all jobs run again whenever the level rises, for example just after a region is created.
+// regionLevel returns the ledger level from this node's local view, or 0 if the node serves no view. A job may
+// require the newest level, so all jobs run again whenever the level rises.
 func (s *Scheduler) regionLevel(ctx context.Context) uint64 {
 	view, err := s.Viewer.View(ctx, state.Local())
 	if err != nil {
