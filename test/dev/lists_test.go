@@ -26,7 +26,7 @@ func inviteToFirstOrganization(t *testing.T, email, role string) {
 	var user struct{ ID string }
 	callAsOperator(t, region, http.MethodPost, users, map[string]any{"email": email, "role": role}, &user)
 	t.Cleanup(func() {
-		if err := testregion.RunBinary(context.WithoutCancel(t.Context()), devEnv.binary, "user", "delete",
+		if err := testregion.RunBinary(context.WithoutCancel(t.Context()), devEnv.binary, "user", "delete", "--yes",
 			region.Organizations[0].Slug, user.ID, "--yes", "--dev", devEnv.dir, "--region", region.ID); err != nil {
 			t.Error(err)
 		}

@@ -76,11 +76,11 @@ func TestBrowser_connectionRequestEnablesSignIn(t *testing.T) {
 	runCLI(t, &connections, "connection", "list", "acme")
 	for _, c := range connections {
 		if c.Client == spare.ClientID {
-			runCLI(t, nil, "connection", "delete", "acme", c.ID)
+			runCLI(t, nil, "connection", "delete", "acme", c.ID, "--yes")
 		}
 	}
-	runCLI(t, nil, "request", "delete", "acme", request.ID)
-	runCLI(t, nil, "domain", "delete", "acme", spare.Domain)
+	runCLI(t, nil, "request", "delete", "acme", request.ID, "--yes")
+	runCLI(t, nil, "domain", "delete", "acme", spare.Domain, "--yes")
 }
 
 // publishTXTRecord adds a TXT record to the demo's DNS server until the test ends.

@@ -235,7 +235,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 		f.provisionUser(t, node, newIdPUser("while-"+node.Name, "W"))
 	}
 	removed := r.Nodes[0]
-	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name); err != nil {
+	if err := runCLI(t, r, r.Nodes[2], "member", "remove", removed.Name, "--yes"); err != nil {
 		t.Fatal(err)
 	}
 	if n := len(listMembers(t, r, r.Nodes[1])); n != 2 {
@@ -245,7 +245,7 @@ func TestNodes_canLeaveAndRejoinCluster(t *testing.T) {
 	if err := r.Nodes[1].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := runCLI(t, r, r.Nodes[2], "member", "remove", r.Nodes[2].Name); err == nil {
+	if err := runCLI(t, r, r.Nodes[2], "member", "remove", r.Nodes[2].Name, "--yes"); err == nil {
 		t.Error("the last healthy voter of two was removed")
 	}
 	if err := r.Nodes[1].Start(); err != nil {

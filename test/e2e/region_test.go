@@ -133,7 +133,7 @@ func TestNodeRemoval_causesNoErrorsUnderLoad(t *testing.T) {
 		})
 	}
 	time.Sleep(300 * time.Millisecond)
-	if err := runCLI(t, r, r.Nodes[0], "member", "remove", leaving.Name); err != nil {
+	if err := runCLI(t, r, r.Nodes[0], "member", "remove", leaving.Name, "--yes"); err != nil {
 		t.Error(err)
 	}
 	wait.Until(t, "the removed node is not ready", func() bool { return !leaving.IsReady(t.Context()) })

@@ -55,7 +55,7 @@ func TestAppCommand_managesApplications(t *testing.T) {
 		strings.Contains(out, "client secret") {
 		t.Fatalf("output of app get:\n%s", out)
 	}
-	s.run("app", "delete", created.ID)
+	s.run("app", "delete", created.ID, "--yes")
 	s.assertError(1, `application "`+created.ID+`" not found`, "app", "get", created.ID)
 	var public api.CreatedApplication
 	s.runJSON(&public, "app", "create", "--name", "SPA", "--redirect-uri", "https://spa.example/", "--public")

@@ -183,8 +183,8 @@ func TestTokenCommand_managesSCIMTokens(t *testing.T) {
 	if strings.Contains(list, string(created.Token)) || !strings.Contains(list, "Okta  "+created.Hint) {
 		t.Fatalf("unexpected list output:\n%s", list)
 	}
-	s.run("token", "revoke", "acme", created.ID)
-	s.assertError(1, `token "`+created.ID+`" not found`, "token", "revoke", "acme", created.ID)
+	s.run("token", "revoke", "acme", created.ID, "--yes")
+	s.assertError(1, `token "`+created.ID+`" not found`, "token", "revoke", "acme", created.ID, "--yes")
 	s.assertError(1, `organization "nobody" not found`, "token", "list", "nobody")
 	s.assertError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "-1h")
 	s.assertError(2, "--expires-in must be", "token", "create", "acme", "--expires-in", "0")
@@ -222,8 +222,8 @@ func TestConnectionCommand_managesConnections(t *testing.T) {
 	s.assertError(1, "issuer", "connection", "set", "acme", "--issuer", "ftp://127.0.0.1", "--client-id", "x",
 		"--client-secret-file", secret)
 	s.assertError(2, "--issuer and --client-id", "connection", "set", "acme")
-	s.run("connection", "delete", "acme", created.ID)
-	s.assertError(1, `connection "`+created.ID+`" not found`, "connection", "delete", "acme", created.ID)
+	s.run("connection", "delete", "acme", created.ID, "--yes")
+	s.assertError(1, `connection "`+created.ID+`" not found`, "connection", "delete", "acme", created.ID, "--yes")
 }
 
 func TestTarget_validatesRegionAndTokenFlags(t *testing.T) {

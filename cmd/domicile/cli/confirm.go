@@ -20,14 +20,6 @@ var destructiveVerbs = []string{
 	"delete", "drop-previous-secret", "end", "erase", "finish", "forbid", "keep", "remove", "rename", "revoke", "take-role", "unfreeze",
 }
 
-// confirmationOptional lists the destructive commands that were first released without a confirmation prompt. For
-// backward compatibility, scripts can still run them without --yes.
-var confirmationOptional = []string{
-	"app delete", "connection delete", "connection drop-previous-secret", "credentials delete", "domain delete", "link delete",
-	"member remove", "request delete", "schema delete", "scim-client delete", "session end", "token revoke",
-	"user delete", "user erase",
-}
-
 // addConfirmationPrompts adds a confirmation prompt and the --yes flag to every destructive command in the tree rooted at cmd.
 func addConfirmationPrompts(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
@@ -52,8 +44,7 @@ func addConfirmationPrompts(cmd *cobra.Command) {
 	}
 }
 
-// confirm prompts for confirmation on a terminal. Without a terminal it returns a usage error, unless the command is
-// listed in confirmationOptional.
+// confirm prompts for confirmation on a terminal. Without a terminal it returns a usage error.
 func confirm(cmd *cobra.Command, args []string) error {
 	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
 	commandLine := append([]string{name}, args...)
@@ -63,9 +54,6 @@ func confirm(cmd *cobra.Command, args []string) error {
 		}
 	})
 	if !isInteractive(cmd) {
-		if slices.Contains(confirmationOptional, name) {
-			return nil
-		}
 		hint := ""
 		if cmd.Flags().Lookup("dry-run") != nil {
 			hint = "preview with --dry-run, then "

@@ -116,7 +116,7 @@ func TestConfirm_requiresYesFlagWithoutTerminal(t *testing.T) {
 	s.run("token", "create", "acme")
 	var tokens []struct{ ID string }
 	s.runJSON(&tokens, "token", "list", "acme")
-	s.run("token", "revoke", "acme", tokens[0].ID)
+	s.assertError(2, "--yes", "token", "revoke", "acme", tokens[0].ID)
 	s.run("org", "delete", "acme", "--yes")
 }
 
@@ -131,8 +131,7 @@ func TestConfirm_stopsOnInterrupt(t *testing.T) {
 	}
 }
 
-// Every command that removes something must ask for confirmation. Newly added destructive commands must also require
-// --yes when there is no terminal.
+// Every command that removes something must ask for confirmation.
 func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 	t.Parallel()
 	var guarded []string
@@ -156,11 +155,6 @@ func TestConfirm_coversEveryDestructiveCommand(t *testing.T) {
 		}
 	}
 	walk(New("test"))
-	for _, name := range confirmationOptional {
-		if !slices.Contains(guarded, name) {
-			t.Errorf("destructive command %q not found", name)
-		}
-	}
 	if !slices.Contains(guarded, "org delete") || !slices.Contains(guarded, "user rename") {
 		t.Errorf("only these commands ask for confirmation: %v", guarded)
 	}

@@ -16,7 +16,7 @@ func TestEventsTail_showsNamesInsteadOfIDs(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")
 	s.run("user", "invite", "acme", "gone@acme.example")
-	s.run("user", "delete", "acme", "gone@acme.example")
+	s.run("user", "delete", "acme", "gone@acme.example", "--yes")
 	out := s.run("events", "tail", "--once", "--after", "oldest")
 	for _, want := range []string{
 		"role.changed          rosa@acme.example, member, at acme  (",

@@ -54,7 +54,7 @@ func newShellWithOrganization(t *testing.T, changes ...func(*services.Parts)) (s
 	s.run("user", "give-role", "acme", "p1@acme.example", "billing")
 	s.run("user", "invite", "acme", "ivy@acme.example", "--name", "Ivy")
 	s.run("user", "invite", "acme", "gone@acme.example")
-	s.run("user", "delete", "acme", "gone@acme.example")
+	s.run("user", "delete", "acme", "gone@acme.example", "--yes")
 
 	var token api.CreatedScimToken
 	s.runJSON(&token, "token", "create", "acme")

@@ -310,7 +310,7 @@ func TestImport_assigningSCIMIDDoesNotReactivateUser(t *testing.T) {
 	provider.call(204, "DELETE", "/Users/"+s.getUser("acme", "ann").ID, "")
 	provider.call(201, "POST", "/Users", `{"userName":"bob","active":false,"emails":[{"value":"bob@acme.example"}]}`)
 	// Otherwise the import would reject SCIM users, because this token is active and has been used.
-	s.run("token", "revoke", "acme", token.ID)
+	s.run("token", "revoke", "acme", token.ID, "--yes")
 	report := s.runImport(1, writeFile(t, "t.csv", `scim_id,user_name,email,active
 1,ann,,true
 2,lee,ann@acme.example,true

@@ -41,7 +41,7 @@ func TestLinkCheck_printsARepairThatWorks(t *testing.T) {
 		t.Errorf("the region's list is %q", out)
 	}
 	_, repair, _ := strings.Cut(s.run("link", "check", "acme"), "domicile ")
-	s.run(strings.Fields(repair)...)
+	s.run(append(strings.Fields(repair), "--yes")...)
 	if out := s.run("link", "check", "acme"); out != "No links look wrong.\n" {
 		t.Errorf("after the repair, the list is %q", out)
 	}

@@ -32,10 +32,10 @@ func TestMemberCommand(t *testing.T) {
 	}
 	s.assertError(1, `cluster member "us-9" not found`, "member", "transfer", "--to", "us-9")
 	s.assertError(2, "must not be empty", "member", "transfer", "--to", "")
-	s.assertError(1, `cluster member "us-9" not found`, "member", "remove", "us-9")
-	s.assertError(2, "must not be empty", "member", "remove", "")
-	s.assertError(2, "usage", "member", "remove")
-	if out := s.run("member", "remove", "us-1"); out != "Removed node us-1 from the region.\n" {
+	s.assertError(1, `cluster member "us-9" not found`, "member", "remove", "us-9", "--yes")
+	s.assertError(2, "must not be empty", "member", "remove", "", "--yes")
+	s.assertError(2, "usage", "member", "remove", "--yes")
+	if out := s.run("member", "remove", "us-1", "--yes"); out != "Removed node us-1 from the region.\n" {
 		t.Errorf("unexpected output %q", out)
 	}
 	var members []api.Member
@@ -43,8 +43,8 @@ func TestMemberCommand(t *testing.T) {
 	if len(members) != 2 || members[0].Node != "us-2" || !members[0].Leader {
 		t.Errorf("remaining nodes: %+v", members)
 	}
-	s.run("member", "remove", "us-2-1")
-	s.assertError(1, "is the only voter", "member", "remove", "us-3")
+	s.run("member", "remove", "us-2-1", "--yes")
+	s.assertError(1, "is the only voter", "member", "remove", "us-3", "--yes")
 	s.assertError(1, "no other node is a voter", "member", "transfer")
 }
 

@@ -84,7 +84,7 @@ func testMirrorAppliesChanges(f *mirrorFixture) {
 	f.assertRows("SELECT user_name FROM domicile.people WHERE NOT email_verified", "guest@other.example")
 
 	provider(http.MethodPut, "/Users/alan", deactivatedAlan)
-	f.run("user", "delete", "acme", "guest@other.example")
+	f.run("user", "delete", "acme", "guest@other.example", "--yes")
 	f.run("org", "update", "acme", "--domain", "other.example", "--reference-id", "customer-8")
 	f.runMirrorOnceWithoutSnapshot()
 	f.assertRows("SELECT id, active, email_verified FROM domicile.people ORDER BY 1", "ada t f; alan f f")
@@ -93,7 +93,7 @@ func testMirrorAppliesChanges(f *mirrorFixture) {
 
 	f.run("user", "restore", "acme", "guest@other.example")
 	f.run("user", "invite", "acme", "brief@acme.example", "--team", "Money")
-	f.run("user", "delete", "acme", "brief@acme.example")
+	f.run("user", "delete", "acme", "brief@acme.example", "--yes")
 	f.run("user", "erase", "acme", "brief@acme.example", "--yes")
 	f.runMirrorOnceWithoutSnapshot()
 	f.assertRows(selectUserNames, "ada; alan; guest@other.example")

@@ -88,7 +88,7 @@ func TestOrgRestore_restoresAllDeletedData(t *testing.T) {
 		}
 	}
 	s.run("team", "delete", "acme", "Support", "--yes")
-	s.run("user", "delete", "acme", "ivy@acme.example")
+	s.run("user", "delete", "acme", "ivy@acme.example", "--yes")
 	s.run("user", "take-role", "acme", "p1@acme.example", "billing", "--yes")
 	s.run("domain", "delete", "acme", "hopper.example", "--yes")
 	s.run("org", "update", "acme", "--name", "Emca")

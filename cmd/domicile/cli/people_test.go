@@ -26,22 +26,22 @@ func TestUserLookup_acceptsIDNameOrEmail(t *testing.T) {
 	for _, args := range [][]string{
 		{"session", "list", "acme", "--user", "rosa@acme.example"},
 		{"link", "list", "acme", "--user", "rosa@acme.example"},
-		{"session", "end", "acme", "--user", "rosa@acme.example"},
+		{"session", "end", "acme", "--user", "rosa@acme.example", "--yes"},
 		{"user", "convert", "acme", "rosa@acme.example", "--to", "scim"},
 		{"user", "convert", "acme", "rosa@acme.example", "--to", "invited"},
-		{"user", "delete", "acme", "rosa@acme.example"},
+		{"user", "delete", "acme", "rosa@acme.example", "--yes"},
 		{"user", "get", "acme", "rosa@acme.example"},
 		{"user", "restore", "acme", "Rosa@acme.example"},
-		{"user", "delete", "acme", "rosa@acme.example"},
-		{"user", "erase", "acme", "rosa@acme.example"},
+		{"user", "delete", "acme", "rosa@acme.example", "--yes"},
+		{"user", "erase", "acme", "rosa@acme.example", "--yes"},
 	} {
 		s.run(args...)
 	}
 	for _, args := range [][]string{
 		{"user", "get", "acme", "rosa@acme.example"},
-		{"user", "delete", "acme", "nobody"},
+		{"user", "delete", "acme", "nobody", "--yes"},
 		{"user", "convert", "acme", "nobody", "--to", "scim"},
-		{"link", "delete", "acme", "nobody"},
+		{"link", "delete", "acme", "nobody", "--yes"},
 		{"session", "list", "acme", "--user", "../users"},
 	} {
 		name := args[3]
@@ -63,7 +63,7 @@ func TestUserLookup_rejectsAmbiguousEmail(t *testing.T) {
 	for _, name := range []string{"anna", "bert"} {
 		ids[name] = s.provisionUser("acme", name, "team@acme.example")
 	}
-	out, stderr, code := s.runRaw("", "user", "delete", "acme", "team@acme.example", "--url", s.url, "--token-file",
+	out, stderr, code := s.runRaw("", "user", "delete", "--yes", "acme", "team@acme.example", "--url", s.url, "--token-file",
 		s.tokenFile)
 	if code != 1 || out != "" || !strings.Contains(stderr, ids["anna"]+" (anna)") ||
 		!strings.Contains(stderr, ids["bert"]+" (bert)") {
@@ -82,12 +82,12 @@ func TestOutput_printsMessagesAsJSON(t *testing.T) {
 	s.run("org", "create", "acme", "--domain", "acme.example")
 	s.run("user", "invite", "acme", "rosa@acme.example")
 	for _, args := range [][]string{
-		{"user", "delete", "acme", "rosa@acme.example"},
-		{"user", "erase", "acme", "rosa@acme.example"},
-		{"session", "end", "acme", "--all"},
+		{"user", "delete", "acme", "rosa@acme.example", "--yes"},
+		{"user", "erase", "acme", "rosa@acme.example", "--yes"},
+		{"session", "end", "acme", "--all", "--yes"},
 		{"member", "transfer"},
 		{"domain", "claim", "acme", "acme.test"},
-		{"domain", "delete", "acme", "acme.test"},
+		{"domain", "delete", "acme", "acme.test", "--yes"},
 		{"simulate", "--list"},
 		{"org", "delete", "acme", "--yes"},
 	} {
@@ -123,7 +123,7 @@ func TestArguments_acceptIDWithLeadingHyphen(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	// the error comes from the region, not from flag parsing
-	s.assertError(1, "credentials", "credentials", "delete", "acme", old)
+	s.assertError(1, "credentials", "credentials", "delete", "acme", old, "--yes")
 }
 
 // provisionUser creates a user through SCIM and returns the user ID.

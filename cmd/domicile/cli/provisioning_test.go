@@ -103,8 +103,8 @@ func TestSCIMClientCommand(t *testing.T) {
 	if list := s.run("scim-client", "list", "acme"); !strings.Contains(list, "ROTATING  PREVIOUS EXPIRES") {
 		t.Fatalf("listed\n%s", list)
 	}
-	s.run("scim-client", "delete", "acme", created.ID)
-	s.assertError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID)
+	s.run("scim-client", "delete", "acme", created.ID, "--yes")
+	s.assertError(1, `OAuth client "`+created.ID+`" not found`, "scim-client", "delete", "acme", created.ID, "--yes")
 }
 
 func TestSchemaCommand(t *testing.T) {
@@ -125,7 +125,7 @@ func TestSchemaCommand(t *testing.T) {
 	s.assertError(1, "has no id", "schema", "put", "acme", writeFile(t, "empty.json", "{}"))
 	s.assertError(1, "must contain a JSON object", "schema", "put", "acme", writeFile(t, "list.json", "[]"))
 	s.assertError(1, "no such file", "schema", "put", "acme", file+".none")
-	s.run("schema", "delete", "acme", urn)
+	s.run("schema", "delete", "acme", urn, "--yes")
 	s.assertError(1, `schema "`+urn+`" not found`, "schema", "get", "acme", urn)
 }
 
@@ -145,7 +145,7 @@ func TestUserCommand(t *testing.T) {
 	if out := s.run("user", "convert", "acme", ann.ID, "--to", "scim"); out != "converted  1\n" {
 		t.Fatalf("converted %q", out)
 	}
-	s.assertError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID)
+	s.assertError(1, "managed by the organization's identity provider", "user", "delete", "acme", ann.ID, "--yes")
 	s.run("user", "convert", "acme", ann.ID, "--to", "invited")
 	if out := s.run("user", "rename", "acme",
 		"--dry-run"); out != "Every user name already matches the user's primary email address.\n" {
@@ -154,7 +154,7 @@ func TestUserCommand(t *testing.T) {
 	s.run("user", "rename", "acme", "--yes")
 	s.assertError(2, "--dry-run", "user", "rename", "acme")
 	s.assertError(2, "--to must be", "user", "convert", "acme", ann.ID)
-	s.run("user", "delete", "acme", ann.ID)
+	s.run("user", "delete", "acme", ann.ID, "--yes")
 	if list := s.run("user", "deleted", "acme"); !strings.Contains(list, "ann@acme.example  invited") {
 		t.Fatalf("listed\n%s", list)
 	}
@@ -162,9 +162,9 @@ func TestUserCommand(t *testing.T) {
 		t.Fatalf("got\n%s", out)
 	}
 	s.run("user", "restore", "acme", ann.ID)
-	s.run("user", "delete", "acme", ann.ID)
-	s.run("user", "erase", "acme", ann.ID)
-	s.assertError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID)
+	s.run("user", "delete", "acme", ann.ID, "--yes")
+	s.run("user", "erase", "acme", ann.ID, "--yes")
+	s.assertError(1, `deleted user "`+ann.ID+`" not found`, "user", "erase", "acme", ann.ID, "--yes")
 	s.run("user", "invite", "acme", "bob@acme.example")
 	s.assertError(1, `userName "BOB@acme.example" is already used`, "user", "invite", "acme", "BOB@acme.example")
 }

@@ -74,7 +74,7 @@ func TestConnectionCommand_managesSAMLConnection(t *testing.T) {
 		t.Fatal("the previous key was not kept")
 	}
 	s.assertError(1, "already being replaced", "connection", "rotate-key", "acme", created.ID)
-	s.run("connection", "drop-previous-secret", "acme", created.ID)
+	s.run("connection", "drop-previous-secret", "acme", created.ID, "--yes")
 	if s.runJSON(&changed, "connection", "get", "acme", created.ID); changed.Rotating {
 		t.Error("the previous key was not deleted")
 	}

@@ -25,7 +25,7 @@ func TestDirectorySyncCommand_listsAndRetiresCredentials(t *testing.T) {
 	s.runJSON(&token, "token", "create", "acme", "--name", "Okta")
 	wantRow("Okta token unused")
 	s.assertError(1, "still works", "directory-sync", "retire", "acme", token.ID)
-	s.run("token", "revoke", "acme", token.ID)
+	s.run("token", "revoke", "acme", token.ID, "--yes")
 	wantRow("Okta token ended")
 	if out := s.run("directory-sync", "retire", "acme", token.ID); !strings.Contains(out, "Marked "+token.ID+" as retired.") {
 		t.Fatalf("unexpected output: %s", out)

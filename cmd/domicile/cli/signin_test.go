@@ -53,7 +53,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("listed\n%s", list)
 	}
 	s.run("request", "activate", "acme", created.ID)
-	s.assertError(1, "cannot delete an active connection request", "request", "delete", "acme", created.ID)
+	s.assertError(1, "cannot delete an active connection request", "request", "delete", "acme", created.ID, "--yes")
 	if out := s.run("request", "check", "acme", created.ID); !strings.Contains(out, issuer.URL+"/token") ||
 		strings.Contains(out, "canary") {
 		t.Fatalf("checked\n%s", out)
@@ -82,7 +82,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 	if !strings.HasPrefix(next.Note, "Approved for the shared") || !strings.HasSuffix(next.Note, "\nfine") {
 		t.Fatalf("note %q", next.Note)
 	}
-	s.run("request", "delete", "acme", next.ID)
+	s.run("request", "delete", "acme", next.ID, "--yes")
 	s.assertError(1, `connection "nothing" not found in the organization`, "request", "create", "acme", "--connection",
 		"nothing")
 
@@ -97,7 +97,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 	if !conn.Rotating || conn.SecretExpires == nil {
 		t.Fatalf("rotated %+v", conn)
 	}
-	s.run("connection", "drop-previous-secret", "acme", created.Connection)
+	s.run("connection", "drop-previous-secret", "acme", created.Connection, "--yes")
 	s.assertError(2, "--client-secret-file is required", "connection", "rotate-secret", "acme", created.Connection)
 	if out := collapseSpaces(s.run("connection", "get", "acme", created.Connection)); !strings.Contains(out,
 		"initiate login uri https://us.example.com/login/initiate/"+created.Connection) ||
@@ -114,7 +114,7 @@ func TestConnectionRequestCommand(t *testing.T) {
 		t.Fatalf("set %+v", conn)
 	}
 	s.run("request", "disable", "acme", created.ID)
-	s.run("request", "delete", "acme", created.ID)
+	s.run("request", "delete", "acme", created.ID, "--yes")
 	if out := s.run("audit", "list", "acme", "--limit", "0"); !strings.Contains(out, "request.active") ||
 		!strings.Contains(out, "operator") {
 		t.Fatalf("audit\n%s", out)
@@ -161,7 +161,7 @@ func TestDomainCommand(t *testing.T) {
 	}
 	s.dns.SetMode(dnstest.Refusing)
 	s.assertError(1, "corp.example is not verified (unclear)", "domain", "verify", "acme", "corp.example")
-	s.run("domain", "delete", "acme", "corp.example")
+	s.run("domain", "delete", "acme", "corp.example", "--yes")
 	s.assertError(1, `domain "corp.example" not found`, "domain", "get", "acme", "corp.example")
 }
 
@@ -179,14 +179,14 @@ func TestSessionAndLinkCommands(t *testing.T) {
 	if out := s.run("link", "list", "acme"); out != "No links.\n" {
 		t.Fatalf("an empty list is %q", out)
 	}
-	s.run("session", "end", "acme", "--all")
-	s.assertError(1, `"nothing" is neither a session ID nor`, "session", "end", "acme", "nothing")
-	s.assertError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody")
+	s.run("session", "end", "acme", "--all", "--yes")
+	s.assertError(1, `"nothing" is neither a session ID nor`, "session", "end", "acme", "nothing", "--yes")
+	s.assertError(1, `user "nobody" not found`, "session", "end", "acme", "--user", "nobody", "--yes")
 	for _, args := range [][]string{{"acme"}, {"acme", "x", "--all"}, {"acme", "--user", "x", "--all"}} {
-		s.assertError(2, "specify exactly one of the following: a session", append([]string{"session", "end"}, args...)...)
+		s.assertError(2, "specify exactly one of the following: a session", append([]string{"session", "end", "--yes"}, args...)...)
 	}
-	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing")
-	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody")
+	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "nothing", "--yes")
+	s.assertError(1, `user "nobody" not found`, "link", "delete", "acme", "nobody", "--yes")
 	s.assertError(2, "--limit", "audit", "list", "acme", "--limit", "-1")
 }
 
