@@ -97,8 +97,8 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 		At:         row.At.UTC(),
 		Method:     row.Method.String(),
 		Outcome:    outcomeSignedIn,
-		Reason:     row.GeneralReason(),
-		Exact:      row.Reason,
+		Reason:     row.ReasonCode(),
+		Exact:      row.ReasonCode(),
 		Reference:  row.Reference,
 		More:       row.More,
 		Connection: string(row.Connection),
@@ -113,9 +113,6 @@ func toAPISignIn(o *state.Organization, row *directory.SignIn) api.SignInRow {
 	}
 	if row.Rule != 0 {
 		out.Rule = row.Rule.String()
-	}
-	if row.Rule == directory.RuleHeld {
-		out.Exact = out.Rule
 	}
 	out.Expected, out.Received = row.Mismatch()
 	if row.IsRefusal() {

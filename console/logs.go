@@ -271,7 +271,7 @@ type signInRow struct {
 }
 
 // IsHeld reports whether the sign-in raised a question for the owners.
-func (r signInRow) IsHeld() bool { return r.Exact == "held" }
+func (r signInRow) IsHeld() bool { return r.Reason == "held" }
 
 // hasRaised reports whether an open question is about the entry's account or user, and is not a later one.
 func (r signInRow) hasRaised(hold holdView) bool {
@@ -302,7 +302,7 @@ func (req *Request) addQuestions(rows []signInRow, holds []holdView) {
 }
 
 // Guide returns the section about the entry's reason, or "" if the sign-in succeeded.
-func (r signInRow) Guide() ui.Guide { return findRefusalGuide(r.Exact) }
+func (r signInRow) Guide() ui.Guide { return findRefusalGuide(r.Reason) }
 
 // EvidenceText says in English why the sign-in linked the account, or returns "" if it did not.
 func (r signInRow) EvidenceText() string { return evidenceTexts[r.Evidence] }
@@ -336,7 +336,7 @@ func (req *Request) newSignInRow(row api.SignInRow) signInRow {
 	if oidc.IsKeptOut(row.Measures) {
 		view.ReasonText = keptOutAccount
 	} else if row.Outcome == "refused" {
-		view.ReasonText = explainRefusal(row.Exact)
+		view.ReasonText = explainRefusal(row.Reason)
 	}
 	view.Sentence = req.buildSentence(format, sentencePart{}, subject)
 	return view

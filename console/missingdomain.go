@@ -104,11 +104,14 @@ func addOfferedDomain(req *Request, initial url.Values) bool {
 	return true
 }
 
-// addMissingDomains names the missing domain in each refusal that it explains. It reads nothing unless there is such a refusal.
+// addMissingDomains names the missing domain in each refusal that it explains. It reads the connections only if there is such a refusal.
 func addMissingDomains(req *Request, rows []signInRow) error {
 	mayLackDomain := func(row signInRow) bool {
-		isHeld := row.Exact == directory.RuleHeld.String()
-		return slices.Contains(domainRefusals, row.Exact) || (isHeld && slices.Contains(domainRefusals, row.Reason))
+		if row.Hold == "" {
+			return slices.Contains(domainRefusals, row.Reason)
+		}
+		hold, err := runOp(req, api.Do.GetHold, api.None{}, row.Hold)
+		return err == nil && hold.Cause == directory.HoldOutsideDomains.String()
 	}
 	if !slices.ContainsFunc(rows, mayLackDomain) {
 		return nil

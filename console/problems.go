@@ -166,7 +166,7 @@ func (l *attentionList) mayBeOneVisitor(c *connectionDetails) bool {
 			continue
 		}
 		address = cmp.Or(address, row.Address)
-		isProven := func(prefix string) bool { return strings.HasPrefix(cmp.Or(row.Exact, row.Reason), prefix) }
+		isProven := func(prefix string) bool { return strings.HasPrefix(row.Reason, prefix) }
 		if row.Address != address || slices.ContainsFunc(provenRefusalPrefixes, isProven) {
 			return false
 		}

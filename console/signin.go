@@ -227,7 +227,7 @@ func checkSuspectClients(req *Request, connections []connectionDetails) error {
 	}
 	checkClients(req, connections, func(c *connectionDetails) bool {
 		wasRejected := slices.ContainsFunc(refusals.Rows, func(row api.SignInRow) bool {
-			return row.Connection == c.ID && (row.Exact == "client_secret_refused" || row.Exact == "client_secret_expired") &&
+			return row.Connection == c.ID && (row.Reason == "client_secret_refused" || row.Reason == "client_secret_expired") &&
 				(c.LastSignIn() == nil || !row.At.Before(*c.LastSignIn()))
 		})
 		// A break-glass session cannot read the log, and exists to repair this very fault.

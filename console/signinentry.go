@@ -77,15 +77,15 @@ func (req *Request) findRemedy(row *signInRow) *remedy {
 		return nil // The explanation has the link.
 	case oidc.IsKeptOut(row.Measures):
 		return button("Review the sync with Google", googleSyncPath)
-	case row.Exact == "account_refused":
+	case row.Reason == "account_refused":
 		return button("Review the refused accounts", holdsPath+"#refused")
-	case slices.Contains(reasonsWithoutRemedy, row.Exact), row.Method == "break_glass":
+	case slices.Contains(reasonsWithoutRemedy, row.Reason), row.Method == "break_glass":
 		return nil
-	case row.UserName != "" && slices.Contains([]string{"link_conflict", "different_account"}, row.Exact):
+	case row.UserName != "" && slices.Contains([]string{"link_conflict", "different_account"}, row.Reason):
 		return button("Review the linked accounts", "/people/"+row.User+"#accounts")
-	case row.UserName != "" && !slices.Contains([]string{"identifier_changed", "too_many_groups"}, row.Exact):
+	case row.UserName != "" && !slices.Contains([]string{"identifier_changed", "too_many_groups"}, row.Reason):
 		return button("Open the user", "/people/"+row.User)
-	case row.Exact == "not_provisioned" || row.Exact == "inactive":
+	case row.Reason == "not_provisioned" || row.Reason == "inactive":
 		return button("Search the sync log", "/sync-log?"+url.Values{"user": {row.Email}}.Encode())
 	case row.Method == "provider":
 		return button("Review the connection", "/sign-in")

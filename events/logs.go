@@ -112,7 +112,7 @@ func newAuditEvent(org *directory.Organization, offset uint32, row *directory.Au
 func newSignInEvent(o *state.Organization, row *directory.SignIn) PositionedEvent {
 	event := api.Event{Type: directory.TypeSignIn, Log: &api.EventLog{
 		Subject: cmp.Or(string(row.User), row.Email),
-		Detail:  cmp.Or(row.GeneralReason(), row.Method.String()),
+		Detail:  cmp.Or(row.ReasonCode(), row.Method.String()),
 		Agent:   row.Agent,
 		Address: row.Address,
 	}}

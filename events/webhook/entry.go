@@ -85,7 +85,7 @@ func (b *entryBuilder) addAuditRow(entry *api.StreamEntry, row *directory.AuditR
 func (b *entryBuilder) addSignIn(entry *api.StreamEntry, row *directory.SignIn) {
 	entry.SignIn = &api.StreamSignIn{
 		Method: row.Method.String(), Email: row.Email, Session: string(row.Session), Connection: string(row.Connection),
-		Reason: row.Reason, Reference: row.Reference, More: row.More,
+		Reason: row.ReasonCode(), Reference: row.Reference, More: row.More,
 	}
 	if c, ok := b.o.Connection(row.Connection); ok {
 		entry.SignIn.ConnectionName = cmp.Or(c.Name, c.Issuer)

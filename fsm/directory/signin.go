@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 )
@@ -104,16 +103,14 @@ func (s *SignIn) Mismatch() (expected, received string) {
 	return expected, received
 }
 
-// generalReasons maps newer, more specific reason codes to the original codes that API clients already know.
-var generalReasons = map[string]string{
-	"newcomer_domain": "newcomer_email", "newcomer_reserved": "newcomer_email", "newcomer_no_email": "newcomer_email",
-	"identifier_changed": "link_conflict", "ambiguous_user": "not_provisioned", "foreign_user": "not_provisioned",
-	"different_account": "not_provisioned", "blocked": "inactive", "account_refused": "inactive",
+// ReasonCode returns the reason that callers see, or "" if the sign-in succeeded. For a held sign-in, Reason is the refusal
+// that the hold replaced.
+func (s *SignIn) ReasonCode() string {
+	if s.Rule == RuleHeld {
+		return RuleHeld.String()
+	}
+	return s.Reason
 }
-
-// GeneralReason returns the general form of the row's reason code (see generalReasons), or the code itself if it has no
-// general form.
-func (s *SignIn) GeneralReason() string { return cmp.Or(generalReasons[s.Reason], s.Reason) }
 
 // Truncate returns a copy of the row with its strings shortened to their maximum length.
 func (s SignIn) Truncate() *SignIn {

@@ -8,8 +8,8 @@ type SignInRow struct {
 	At          time.Time `json:"at" doc:"When the sign-in succeeded or was refused."`
 	Method      string    `json:"way" is:"enum=provider|local|break_glass" doc:"The sign-in method. The value is \"provider\" for the identity provider, \"local\" for a passkey or code, or \"break_glass\" for a break-glass address."`
 	Outcome     string    `json:"outcome" is:"enum=signed_in|refused" doc:"Whether the sign-in succeeded or was refused."`
-	Reason      string    `json:"reason,omitempty" doc:"The reason code for a refused sign-in, such as \"not_provisioned\"."`
-	Exact       string    `json:"exact_reason,omitempty" doc:"The detailed reason code for a refused sign-in, which can be more specific than the \"reason\" field. For example, this field can be \"newcomer_domain\" when \"reason\" is \"newcomer_email\". It is \"held\" if the sign-in waits for an owner's answer."`
+	Reason      string    `json:"reason,omitempty" doc:"The reason code for a refused sign-in, such as \"not_provisioned\". It is \"held\" if the sign-in waits for an owner's answer."`
+	Exact       string    `json:"exact_reason,omitempty" doc:"The same code as in the \"reason\" field."`
 	Reference   string    `json:"reference,omitempty" doc:"The reference code that was shown to the user when the sign-in was refused. The code also appears in the node's log. The page of a held sign-in shows the hold's reference instead."`
 	More        int       `json:"more,omitempty" doc:"The number of similar refusals that occurred at about the same time and were not logged separately."`
 	Connection  string    `json:"connection,omitempty" doc:"For sign-ins through an identity provider, the ID of the connection."`

@@ -94,9 +94,7 @@ func (sc *stepContext) readOutcome(browser *oidctest.Browser, attempt *signInAtt
 	return response{http.StatusUnauthorized, []byte(mustEncodeJSON(object{"detail": attempt.reason()}))}
 }
 
-func (a *signInAttempt) reason() string {
-	return cmp.Or(a.refusal.getString("exact_reason"), a.refusal.getString("reason"))
-}
+func (a *signInAttempt) reason() string { return a.refusal.getString("reason") }
 
 // outcome returns the user who was signed in, or else the reason for the refusal.
 func (a *signInAttempt) outcome() string {

@@ -165,6 +165,22 @@ func TestStream_namesSignInsAndWithholdsAttributes(t *testing.T) {
 	}
 }
 
+func TestRefusal_hasTheSameReasonInLogFeedAndStream(t *testing.T) {
+	for want, row := range map[string]directory.SignIn{
+		"blocked": {Reason: "blocked", Rule: directory.RuleLimits},
+		"held":    {Reason: "link_conflict", Rule: directory.RuleHeld, Details: &directory.SignInDetails{TypedEmail: "ann@acme.example"}},
+	} {
+		o := newStreamedOrganization(t)
+		row.Method = directory.SignInProvider
+		o.Propose(&command.RecordRefusals{Rows: []directory.SignIn{row}})
+		get := func(path string) string { return o.Env.Do(regiontest.AdminRequest{Method: "GET", Path: o.Path + path}).Body }
+		_, stream := o.deliver()
+		regiontest.WantTexts(t, stream, `"reason":"`+want+`"`)
+		regiontest.WantTexts(t, get("/sign-ins"), `"reason":"`+want+`"`, `"exact_reason":"`+want+`"`)
+		regiontest.WantTexts(t, get("/events?after=oldest&logs=true"), `"detail":"`+want+`"`)
+	}
+}
+
 func TestStream_omitsUnverifiedDetailsOfRefusal(t *testing.T) {
 	o := newStreamedOrganization(t)
 	o.Propose(&command.RecordRefusals{Rows: []directory.SignIn{{

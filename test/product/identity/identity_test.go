@@ -698,8 +698,7 @@ func TestJustInTime_displayName(t *testing.T) {
 func TestJustInTime_missingAddressHasItsOwnReason(t *testing.T) {
 	forEachWorkforce(t, func(t *testing.T, w *workforce) {
 		w.want(oidc.ReasonNewcomerNoEmail, idpAccount{id: "p1", extra: map[string]string{"displayName": "Ann"}})
-		if row := w.LastSignIn(); row.Reason != "newcomer_email" || row.Exact != "newcomer_no_email" ||
-			!strings.Contains(row.Received, "displayName") {
+		if row := w.LastSignIn(); row.Reason != "newcomer_no_email" || !strings.Contains(row.Received, "displayName") {
 			t.Errorf("the log has %+v", row)
 		}
 	})

@@ -17,7 +17,7 @@ func refuseProvisionedUser(c *regiontest.SAMLConsole, address string) string {
 	c.T.Helper()
 	id := c.PutSCIMUser("", true, address, address)
 	c.Respond(func(r *samltest.Response) { r.NameID = address })
-	if row := c.TrySignIn(); row.Reason != "not_provisioned" {
+	if row := c.TrySignIn(); row.Reason != "held" {
 		c.T.Fatalf("the sign-in ended with %+v", row)
 	}
 	return "/people/" + id

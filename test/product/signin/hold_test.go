@@ -75,15 +75,15 @@ func (env *holdEnv) answer(answer string) {
 	regiontest.MustRunAsOwner(env.Tenant, api.Do.ResolveHold, api.HoldAnswer{Answer: answer, Version: hold.Version}, hold.ID)
 }
 
-// wantLogged checks the reason, the exact reason and the rule of the newest entry in the sign-in log, and returns it.
-func (env *holdEnv) wantLogged(reason, exact, rule string) api.SignInRow {
+// wantLogged checks the reason and the rule of the newest entry in the sign-in log, and returns it.
+func (env *holdEnv) wantLogged(reason, rule string) api.SignInRow {
 	env.T.Helper()
 	for _, node := range env.Nodes {
 		node.Services().SignIn.Flush(env.T.Context())
 	}
 	row := regiontest.MustRunAsOwner(env.Tenant, api.Do.ListSignIns, api.SignInQuery{}, "").Rows[0]
-	if row.Reason != reason || row.Exact != exact || row.Rule != rule {
-		env.T.Errorf("the sign-in log has %+v, want %q, %q and the rule %q", row, reason, exact, rule)
+	if row.Reason != reason || row.Exact != reason || row.Rule != rule {
+		env.T.Errorf("the sign-in log has %+v, want %q and the rule %q", row, reason, rule)
 	}
 	return row
 }
@@ -91,25 +91,25 @@ func (env *holdEnv) wantLogged(reason, exact, rule string) api.SignInRow {
 func TestHeldSignIn_showsAReferenceButNoCandidate(t *testing.T) {
 	t.Parallel()
 	env := newHoldEnv(t)
-	env.wantLogged("", "", "names")
+	env.wantLogged("", "names")
 	page := env.wantRefusal(oidc.ReasonHeld)
 	reference := env.onlyHold().Reference
 	regiontest.WantTexts(t, page.Body, "An administrator must confirm your account", reference, "Try again", "!"+string(env.ann), "!Person")
 	// For an owner's user, the reference must come from the person.
-	if row := env.wantLogged("link_conflict", "held", "held"); row.Reference == reference || strings.Contains(env.Logs.String(), reference) {
+	if row := env.wantLogged("held", "held"); row.Reference == reference || strings.Contains(env.Logs.String(), reference) {
 		t.Error("a log has the reference")
 	}
 	b := env.NewBrowser()
 	german := env.Env.Do(b, http.MethodGet, env.ObtainCallbackURL(b, annsAddress, "/"), nil, "Accept-Language", "de")
 	regiontest.WantTexts(t, german.Body, "Ein Administrator muss Ihr Konto bestätigen", reference)
-	env.wantLogged("link_conflict", "held", "held")
+	env.wantLogged("held", "held")
 
 	env.answer("same_person")
 	authURL, _ := env.StartSignIn(b, url.Values{"connection": regiontest.ExtractHiddenFields(page.Body)["connection"][:1]})
 	if env.CompleteSignIn(b, authURL, annsAddress); env.SessionUserID(b) != env.ann {
 		t.Errorf("after the answer, trying again ends as %q", env.SessionUserID(b))
 	}
-	env.wantLogged("", "", "known_account")
+	env.wantLogged("", "known_account")
 }
 
 func TestHeldSignIn_isWrittenAgainOnlyAfterAnHourOrAChange(t *testing.T) {
@@ -182,7 +182,7 @@ func TestHeldSignIn_isAPlainRefusalAtTheLimit(t *testing.T) {
 	env.Provider.RemoveUser("sub-andre")
 	env.AddIdPUser("sub-third", annsAddress, nil)
 	env.wantRefusal(oidc.ReasonLinkConflict)
-	env.wantLogged("link_conflict", "link_conflict", "limits")
+	env.wantLogged("link_conflict", "limits")
 }
 
 func TestHeldSignIn_isAPlainRefusalIfAValueIsTooLongToStore(t *testing.T) {
@@ -211,7 +211,7 @@ func TestHeldSignIn_staysAnsweredWhileTheAccountKeepsTrying(t *testing.T) {
 		env.Ledger.Advance(20 * 24 * time.Hour)
 		env.wantRefusal(oidc.ReasonNotProvisioned)
 	}
-	env.wantLogged("not_provisioned", "not_provisioned", "limits")
+	env.wantLogged("not_provisioned", "limits")
 }
 
 func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
@@ -220,7 +220,7 @@ func TestRefusedAccount_isLoggedAsInactive(t *testing.T) {
 	env.wantRefusal(oidc.ReasonHeld)
 	env.answer("refuse")
 	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonAccountRefused).Body, "You don’t have access")
-	env.wantLogged("inactive", "account_refused", "limits")
+	env.wantLogged("account_refused", "limits")
 }
 
 func TestUnconfirmedUser_isHeldWithTheUsersReference(t *testing.T) {
@@ -232,7 +232,7 @@ func TestUnconfirmedUser_isHeldWithTheUsersReference(t *testing.T) {
 		env.Propose(&command.ReplaceUser{ID: env.ann, UserFields: fields})
 	}
 	regiontest.WantTexts(t, env.wantRefusal(oidc.ReasonHeld).Body, env.onlyHold().Reference)
-	if env.wantLogged("inactive", "held", "held"); env.writes.Load() != 0 {
+	if env.wantLogged("held", "held"); env.writes.Load() != 0 {
 		t.Error("a second question was written")
 	}
 }
@@ -245,13 +245,13 @@ func TestBlock_appliesToAJustInTimeUserWithTheSameID(t *testing.T) {
 	env.PutConnection(true)
 	env.AddIdPUser("sub-ann", annsAddress, nil)
 	first := env.SessionUserID(signInWithNewBrowser(env.Tenant, annsAddress))
-	env.wantLogged("", "", "newcomer")
+	env.wantLogged("", "newcomer")
 	env.Propose(&command.BlockUser{ID: first, Blocked: true})
 	env.Propose(&command.DeleteUser{ID: first})
 	env.Propose(&command.EraseUser{ID: first})
 
 	env.wantRefusal(oidc.ReasonBlocked)
-	second := env.wantLogged("inactive", "blocked", "limits").User
+	second := env.wantLogged("blocked", "limits").User
 	env.wantRefusal(oidc.ReasonBlocked)
 	env.Propose(&command.BlockUser{ID: directory.ResourceID(second)})
 	if got := env.SessionUserID(signInWithNewBrowser(env.Tenant, annsAddress)); string(got) != second {
