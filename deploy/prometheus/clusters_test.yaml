@@ -96,21 +96,6 @@ tests:
         expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="DomicileNodeDown", severity="ticket"}', value: 3}]
 
-  - name: a cluster that is too old to report its ID goes down beside a healthy one
-    interval: 1m
-    input_series:
-      - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x12"}
-      - {series: 'domicile_cluster_info{region="us", instance="a-1", cluster_id="a"}', values: "1x12"}
-      - {series: 'domicile_cluster_voters{region="us", instance="a-1"}', values: "1x12"}
-      - {series: 'domicile_cluster_nonvoters{region="us", instance="a-1"}', values: "0x12"}
-      - {series: 'up{job="domicile", region="us", instance="b-1"}', values: "1 1 0x10"}
-      - {series: 'up{job="domicile", region="us", instance="b-2"}', values: "1 1 0x10"}
-      - {series: 'up{job="domicile", region="us", instance="b-3"}', values: "0x12"}
-    alert_rule_test:
-      - {eval_time: 12m, alertname: DomicileNothingScraped, exp_alerts: [{exp_labels: {severity: page, region: us},
-          exp_annotations: {summary: "No node of region us can be scraped, so its health is unknown.",
-            runbook_url: "http://localhost:7090/reference/alerts.md#domicilenothingscraped"}}]}
-
   - name: a cluster that shrinks and then gets a name, or another name, has not vanished
     interval: 1m
     input_series:
@@ -165,23 +150,6 @@ tests:
       - {eval_time: 12m, alertname: DomicileVoterMissing, exp_alerts: [{exp_labels: {severity: ticket, region: us, domicile_cluster: a},
           exp_annotations: {summary: "Region us has 1 voters, fewer than the number of scraped nodes.",
             runbook_url: "http://localhost:7090/reference/alerts.md#domicilevotermissing"}}]}
-
-  - name: the first upgraded node does not count as a cluster
-    interval: 1m
-    input_series:
-      - {series: 'up{job="domicile", region="us", instance="a-1"}', values: "1x3"}
-      - {series: 'domicile_cluster_info{region="us", instance="a-1", cluster_id="a"}', values: "1x3"}
-      - {series: 'domicile_cluster_ready{region="us", instance="a-1"}', values: "0x3"}
-      - {series: 'domicile_cluster_has_leader{region="us", instance="a-1"}', values: "0x3"}
-      - {series: 'up{job="domicile", region="us", instance="a-2"}', values: "1x3"}
-      - {series: 'domicile_cluster_ready{region="us", instance="a-2"}', values: "1x3"}
-      - {series: 'domicile_cluster_has_leader{region="us", instance="a-2"}', values: "1x3"}
-      - {series: 'up{job="domicile", region="us", instance="a-3"}', values: "1x3"}
-      - {series: 'domicile_cluster_ready{region="us", instance="a-3"}', values: "1x3"}
-      - {series: 'domicile_cluster_has_leader{region="us", instance="a-3"}', values: "1x3"}
-    alert_rule_test:
-      - {eval_time: 3m, alertname: DomicileNoLeader}
-      - {eval_time: 3m, alertname: DomicileMajorityNotReady}
 
   - name: a machine changes its cluster, and then stops
     interval: 1m

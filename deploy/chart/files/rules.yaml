@@ -16,7 +16,7 @@ groups:
             or on (cluster, namespace, region, instance) (
               domicile:known_node or on (cluster, namespace, region, instance) last_over_time(domicile:known_node[1d])
             ) and on (cluster, namespace, region, instance) up{job="domicile"}))
-      # Other nodes run v0.11 or earlier, or were never scraped. They belong to the region's only known cluster, unless there are
+      # The other targets were never scraped. They belong to the region's only known cluster, unless there are
       # three more targets than that cluster has nodes. Otherwise they form a cluster without a name.
       - record: domicile:node
         expr: >-
