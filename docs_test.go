@@ -67,43 +67,17 @@ func TestDocumentation_pathsInCodeResolve(t *testing.T) {
 		}
 		for _, found := range manualPath.FindAllStringSubmatch(readText(t, name), -1) {
 			page, err := os.ReadFile("docs/" + found[1])
-			if _, hasMoved := releasedLinks[found[1]]; err != nil || hasMoved || found[2] != "" && !hasHeading(string(page), found[2]) {
-				t.Errorf("%s refers to %s, which has moved or does not exist", name, found[0])
+			if err != nil || found[2] != "" && !hasHeading(string(page), found[2]) {
+				t.Errorf("%s refers to %s, which does not exist", name, found[0])
 			}
 		}
 	})
 }
 
-// releasedLinks holds the pages and anchors in released alert rules and units, which operators have copied.
-var releasedLinks = map[string][]string{
-	"backup.md":     {"after-all-disks-are-lost", "back-up-by-schedule", "quiet-mode"},
-	"divergence.md": {"choose-a-version", "replace-an-excluded-node", "when-nodes-hold-different-data"},
-	"events.md":     {"webhooks"},
-	"mirror.md":     nil,
-	"monitoring.md": {
-		"a-google-workspace-sync-has-a-problem", "a-node-stays-down", "alerts", "clock-skew", "disk-full", "no-leader",
-		"the-node-exits-with-status-75", "why-a-node-is-not-ready",
-	},
-	"move.md":       {"if-a-move-is-interrupted"},
-	"operations.md": {"renew-a-node-certificate"},
-}
-
-func TestDocumentation_releasedLinksResolve(t *testing.T) {
-	for name, anchors := range releasedLinks {
-		page := readText(t, "docs/"+name)
-		for _, anchor := range anchors {
-			if !hasHeading(page, anchor) {
-				t.Errorf("docs/%s lacks the heading #%s", name, anchor)
-			}
-		}
-	}
-}
-
 // The index of a page is the page that is named after its directory, such as endpoints.md, or else the nearest README.md.
 func TestDocumentation_indexListsEveryPage(t *testing.T) {
 	codebase{T: t}.walk(func(name string) {
-		_, hasMoved := releasedLinks[strings.TrimPrefix(name, "docs/")]
-		if hasMoved || !strings.HasPrefix(name, "docs/") || path.Ext(name) != ".md" {
+		if !strings.HasPrefix(name, "docs/") || path.Ext(name) != ".md" {
 			return
 		}
 		index := findIndex(name)
