@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/levels"
+	"domicile/fsm/state"
 	"domicile/internal/seal"
 	"domicile/test/fakeclock"
 	"domicile/test/wait"
@@ -136,6 +138,37 @@ func TestScheduler_longRunDoesNotDelayNextRun(t *testing.T) {
 		c.Run(ctx)
 		if gap := starts[1].Sub(starts[0]); (gap - interval).Abs() > interval/9 {
 			t.Errorf("the runs started %s apart, want about %s", gap, interval)
+		}
+	})
+}
+
+// levelViewer serves no view while its level is 0, like a node whose data has not been migrated.
+type levelViewer struct{ level atomic.Uint64 }
+
+func (v *levelViewer) View(context.Context, state.Freshness) (*state.View, error) {
+	if v.level.Load() == 0 {
+		return nil, errors.New("unavailable")
+	}
+	s := state.New(identity)
+	s.SetLevel(v.level.Load())
+	return s.Publish(), nil
+}
+
+func TestScheduler_runsJobsOnceViewsAreServedAndWhenTheLevelRises(t *testing.T) {
+	fakeclock.Test(t, func(t *testing.T) {
+		var viewer levelViewer
+		var runs atomic.Int64
+		c := New(Deps{Viewer: &viewer, IsLeader: func() bool { return true }, Metrics: NewMetrics(prometheus.NewRegistry())})
+		c.jobs = []job{{"daily", 24 * time.Hour, func(context.Context) error {
+			runs.Add(1)
+			return nil
+		}, nil}}
+		go c.Run(t.Context())
+		for want, level := range []uint64{0, levels.Previous, levels.Max} {
+			viewer.level.Store(level)
+			if time.Sleep(time.Hour); runs.Load() != int64(want) {
+				t.Errorf("at level %d, the job has run %d times, want %d", level, runs.Load(), want)
+			}
 		}
 	})
 }
