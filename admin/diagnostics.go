@@ -13,7 +13,7 @@ import (
 	"domicile/internal/api"
 )
 
-// DiagnosticsPage is the page of Operator.Describe that holds a node's Description. It lies beyond the last page of the
+// DiagnosticsPage is the page of Operator.Describe that holds a node's Description. The lower pages belong to the
 // residency report.
 const DiagnosticsPage = 1 << 30
 

@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	googleName       = "Google Workspace"
 	googleSyncPath   = "/google-sync"
 	googleGroupsPath = googleSyncPath + "/groups"
 )
@@ -25,7 +24,7 @@ const GoogleConnectedText = "Google Workspace is connected."
 
 // GoogleSyncPage shows the sync with Google Workspace.
 var GoogleSyncPage = Page{
-	Path: googleSyncPath, Title: googleName, Section: sectionSync, File: "google-sync", IsRelevant: hasToDoWithGoogle,
+	Path: googleSyncPath, Title: "Google Workspace", Section: sectionSync, File: "google-sync", IsRelevant: hasToDoWithGoogle,
 	Guide:    "docs/customers/google-sync.md",
 	Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
 	Show:    func(req *Request) (any, error) { return loadGoogleFindings(req) },

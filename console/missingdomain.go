@@ -106,24 +106,26 @@ func addOfferedDomain(req *Request, initial url.Values) bool {
 
 // addMissingDomains names the missing domain in each refusal that it explains. It reads the connections only if there is such a refusal.
 func addMissingDomains(req *Request, rows []signInRow) error {
-	mayLackDomain := func(row signInRow) bool {
-		if row.Hold == "" {
-			return slices.Contains(domainRefusals, row.Reason)
+	var suspects []*signInRow
+	for i, row := range rows {
+		mayLackDomain := slices.Contains(domainRefusals, row.Reason)
+		if row.Hold != "" {
+			hold, err := runOp(req, api.Do.GetHold, api.None{}, row.Hold) // fails once the hold is closed
+			mayLackDomain = err == nil && hold.Cause == directory.HoldOutsideDomains.String()
 		}
-		hold, err := runOp(req, api.Do.GetHold, api.None{}, row.Hold)
-		return err == nil && hold.Cause == directory.HoldOutsideDomains.String()
+		if mayLackDomain {
+			suspects = append(suspects, &rows[i])
+		}
 	}
-	if !slices.ContainsFunc(rows, mayLackDomain) {
+	if len(suspects) == 0 {
 		return nil
 	}
 	setup, err := loadDomainSetup(req)
 	if err != nil || setup == nil {
 		return err
 	}
-	for i, row := range rows {
-		if mayLackDomain(row) {
-			rows[i].MissingDomain = setup.findMissingInConnection(directory.EmailDomain(row.Email), row.Connection)
-		}
+	for _, row := range suspects {
+		row.MissingDomain = setup.findMissingInConnection(directory.EmailDomain(row.Email), row.Connection)
 	}
 	return nil
 }

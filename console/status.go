@@ -118,7 +118,7 @@ func loadSyncCard(req *Request, facts *organizationFacts) (statusCard, error) {
 	// A SCIM request does not say which product sent it. The owner's name for it comes first, then a sole connection.
 	switch {
 	case google != nil:
-		card.Provider, card.URL, card.Status = googleName, req.URL(googleSyncPath), refineGoogleStatus(card.Status, google)
+		card.Provider, card.URL, card.Status = directory.GoogleActorName, req.URL(googleSyncPath), refineGoogleStatus(card.Status, google)
 	case facts.organization.Principal != directory.DefaultPrincipal:
 		card.Provider = facts.organization.Principal
 	case len(facts.connections) == 1 && card.Status != statusNotSetUp:

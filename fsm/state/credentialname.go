@@ -1,8 +1,6 @@
 package state
 
 import (
-	"strings"
-
 	"domicile/fsm/directory"
 )
 
@@ -11,7 +9,7 @@ func (o *Organization) CredentialID(actor string) string {
 	if !directory.IsProviderActor(actor) {
 		return ""
 	}
-	_, id, _ := strings.Cut(actor, ":")
+	id := directory.ParseActor(actor).ID
 	if token, ok := o.Token(directory.TokenID(id)); ok && token.Client != "" { // Older entries name the access token.
 		return string(token.Client)
 	}

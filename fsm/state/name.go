@@ -20,7 +20,7 @@ func (o *Organization) PersonalNameByEmail(address string) string {
 // UserByActor returns the user identified by an actor string, such as one from an invitation or the audit log. It
 // returns false if the actor is not a user (for example, the operator or an API key), or if the user no longer exists.
 func (o *Organization) UserByActor(actor string) (*directory.User, bool) {
-	id, isUser := strings.CutPrefix(actor, "user:")
+	id, isUser := strings.CutPrefix(actor, directory.ActorUserPrefix)
 	if !isUser {
 		return nil, false
 	}

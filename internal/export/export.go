@@ -114,7 +114,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 }
 
 // skipIfUnreadable reports whether the caller cannot run an operation, and records that if so. This keeps exports
-// working with an API key or a node that is older than the operation.
+// working with an API key that is older than the operation.
 func (e *exporter) skipIfUnreadable(ctx context.Context, o api.Spec, name string) bool {
 	err := e.source.Get(ctx, o, "", api.Paging{}, new(json.RawMessage))
 	skip := e.source.IsForbidden(err) || e.source.IsNotFound(err)

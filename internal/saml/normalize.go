@@ -11,6 +11,7 @@ import (
 	dsig "github.com/russellhaering/goxmldsig"
 	"golang.org/x/text/encoding/charmap"
 
+	"domicile/internal/seal"
 	"domicile/internal/textfile"
 )
 
@@ -40,9 +41,9 @@ func toUTF8(document []byte) ([]byte, error) {
 	if declared := encodingDeclaration.FindSubmatch(document); declared != nil {
 		switch strings.ToLower(string(declared[1])) {
 		case "iso-8859-1":
-			return textfile.DecodeAs(document, charmap.ISO8859_1)
+			return charmap.ISO8859_1.NewDecoder().Bytes(document)
 		case "windows-1252":
-			return textfile.DecodeAs(document, charmap.Windows1252)
+			return charmap.Windows1252.NewDecoder().Bytes(document)
 		}
 	}
 	if document[0] < 0xFE { // no mark of UTF-16; the parser rejects invalid UTF-8 unless it is in a comment
@@ -95,7 +96,8 @@ func trimIdentifiers(element *etree.Element) {
 }
 
 // hiddenAdvice is the name under which the library skips an assertion's Advice, instead of rejecting what it cannot read there.
-const hiddenAdvice = "HiddenAdvice"
+// It is random, so that no received element has it.
+var hiddenAdvice = "Advice-" + seal.NewID()
 
 func renameChild(assertion *etree.Element, from, to string) {
 	if child := findChild(assertion, assertionNamespace, from); child != nil {

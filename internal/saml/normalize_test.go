@@ -303,6 +303,17 @@ func TestVerify_rejectsAdviceThatWasAddedAfterSigning(t *testing.T) {
 	}
 }
 
+func TestVerify_rejectsAdviceThatWasRenamedAfterSigning(t *testing.T) {
+	f := newFixture(t)
+	rename := func(r *samltest.Response) {
+		r.Tamper = func(root *etree.Element) { root.FindElement("Assertion/Advice").Tag = "HiddenAdvice" }
+	}
+	advise := editAssertion(func(a *etree.Element) { a.CreateElement("saml:Advice") })
+	if _, err := f.verify(f.respond(advise, rename).Encode()); problemOf(err) != saml.BadSignature {
+		t.Errorf("%#v", err)
+	}
+}
+
 // Parsers disagree about what such declarations mean.
 func TestVerify_rejectsNamespaceDeclarationsThatXMLForbids(t *testing.T) {
 	f := newFixture(t)

@@ -24,11 +24,17 @@ var ErrInvalid = errors.New("save the file as UTF-8")
 // a verb, so that the caller can put the file name before it.
 func Decode(raw []byte) ([]byte, error) { return DecodeAs(raw, nil) }
 
-// DecodeAs is like Decode, but a file without a byte-order mark is in the given encoding. Nil means UTF-8.
+// DecodeAs is like Decode, but a file without a byte-order mark is in the given encoding. Nil means UTF-8. A file that is
+// also valid as UTF-8, and would read differently, is an error.
 func DecodeAs(raw []byte, unmarked encoding.Encoding) ([]byte, error) {
 	text := bytes.NewBuffer(make([]byte, 0, len(raw)+bytes.MinRead))
 	if _, err := text.ReadFrom(newDecoder(bytes.NewReader(raw), unmarked)); err != nil {
 		return nil, err
+	}
+	if unmarked != nil {
+		if asUTF8, err := Decode(raw); err == nil && !bytes.Equal(asUTF8, text.Bytes()) {
+			return nil, errors.New("is valid UTF-8, and the named encoding could garble it; save all files as UTF-8, and name no encoding")
+		}
 	}
 	return text.Bytes(), nil
 }

@@ -104,6 +104,15 @@ func TestDecodeAs_usesTheEncodingUnlessTheFileHasAMark(t *testing.T) {
 	}
 }
 
+func TestDecodeAs_rejectsUTF8ThatTheEncodingWouldGarble(t *testing.T) {
+	if got, err := DecodeAs([]byte("Zoë"), charmap.Windows1252); err == nil || !strings.Contains(err.Error(), "is valid UTF-8") {
+		t.Errorf("read as %q, %v", got, err)
+	}
+	if got, err := DecodeAs([]byte("Zoe"), charmap.Windows1252); string(got) != "Zoe" {
+		t.Errorf("ASCII is read as %q, %v", got, err)
+	}
+}
+
 func TestNewDecoder_keepsFailing(t *testing.T) {
 	for want, in := range map[error]io.Reader{
 		io.ErrUnexpectedEOF: io.MultiReader(strings.NewReader("a\n"), iotest.ErrReader(io.ErrUnexpectedEOF)),

@@ -217,7 +217,7 @@ func (r *run) begin(ctx context.Context, p *plan) (err error) {
 		}
 	}
 	r.hasBegun = true
-	r.actor, err = r.SCIM.NewReaderActor(r.o, directory.GoogleToken, r.id, "Google Workspace")
+	r.actor, err = r.SCIM.NewReaderActor(r.o, directory.GoogleToken, r.id, directory.GoogleActorName)
 	return err
 }
 

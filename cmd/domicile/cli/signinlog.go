@@ -99,11 +99,11 @@ func formatSignInUser(r *api.SignInRow) string {
 func formatSignInOutcome(r *api.SignInRow) string {
 	switch {
 	case r.More > 0:
-		return fmt.Sprintf("%s, and %d more", r.Reason, r.More)
+		return fmt.Sprintf("%s, and %d more", r.Exact, r.More)
 	case oidc.IsKeptOut(r.Measures):
-		return r.Reason + ": kept out until an owner readmits the account"
+		return r.Exact + ": kept out until an owner readmits the account"
 	case r.Reason != "":
-		return r.Reason
+		return r.Exact
 	case r.Evidence != "":
 		return "signed in, linked by " + r.Evidence
 	case r.Linked:

@@ -173,7 +173,9 @@ func TestRefusal_hasTheSameReasonInLogFeedAndStream(t *testing.T) {
 		o := newStreamedOrganization(t)
 		row.Method = directory.SignInProvider
 		o.Propose(&command.RecordRefusals{Rows: []directory.SignIn{row}})
-		get := func(path string) string { return o.Env.Do(regiontest.AdminRequest{Method: "GET", Path: o.Path + path}).Body }
+		get := func(path string) string {
+			return o.Env.Do(regiontest.AdminRequest{Method: "GET", Path: o.Path + path}).Body
+		}
 		_, stream := o.deliver()
 		regiontest.WantTexts(t, stream, `"reason":"`+want+`"`)
 		regiontest.WantTexts(t, get("/sign-ins"), `"reason":"`+want+`"`, `"exact_reason":"`+want+`"`)
