@@ -29,13 +29,13 @@ func (s *Service) getActivity(ctx context.Context, call api.Call, _ api.None) (a
 	if err != nil {
 		return api.Activity{}, err
 	}
-	start, started := o.ActivityStart()
+	start, _ := o.ActivityStart()
 	// The ledger's clock stands still between writes, and can be ahead of this node's.
 	today := max(directory.Time(s.deps.Now().UnixMicro()), view.Timestamp()).DaysSinceEpoch()
 	out := api.Activity{Since: start.UTCOrNil()}
 	for day := today - directory.ActivityDays + 1; day <= today; day++ {
 		row := api.ActivityDay{Start: directory.StartOfDay(day).UTC()}
-		if started && day >= start.DaysSinceEpoch() {
+		if day >= start.DaysSinceEpoch() {
 			counts := o.ActivityOn(day)
 			row.Counts = &api.ActivityCounts{
 				SignedIn:    int(counts[directory.ActivitySignIn]),

@@ -56,7 +56,7 @@ func (s *Service) revokeDescendants(ctx context.Context, call api.Call) error {
 			switch {
 			case err == nil || directory.KindOf(err) == directory.KindNotFound:
 			case len(key.Creators) == 0:
-				// Keys that were created before ledger level 10 record only their direct creator. Stop before revoking
+				// Keys that were created before v0.19 record only their direct creator. Stop before revoking
 				// that creator, so that a retry can still find this key.
 				return err
 			default:

@@ -2,10 +2,12 @@ package cluster_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
 	"domicile/cluster/clustertest"
+	"domicile/cluster/peer"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
@@ -40,6 +42,13 @@ func TestLevel_waitsForEveryMember(t *testing.T) {
 			return level == levels.Max
 		}, nil)
 	})
+}
+
+// A later release can refuse this one by the name alone.
+func TestLevel_isInTheNameOfTheRaftProtocol(t *testing.T) {
+	if want := fmt.Sprint("domicile-raft/", levels.Max); peer.ProtocolRaft != want {
+		t.Errorf("the protocol is %s, want %s", peer.ProtocolRaft, want)
+	}
 }
 
 // A command that needs a higher level waits for the level to be raised, and is rejected after a timeout.

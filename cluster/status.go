@@ -226,7 +226,11 @@ func (n *Node) CheckReady() error {
 		return errNotCaughtUp
 	}
 	if level := n.fsm.View().Level(); level < levels.Previous || level < levels.Max && !n.readiness.levelSettled.Load() {
-		return fmt.Errorf("waiting for the feature level to be raised from %d", level)
+		err := fmt.Errorf("waiting for the feature level to be raised from %d", level)
+		if cause := n.link.ReleaseError(time.Minute); cause != nil {
+			return fmt.Errorf("%w: %w", err, cause)
+		}
+		return err
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func findAuditChange(row *api.AuditRow, field string) api.AuditChange {
 }
 
 // chooseConversionSentence returns the sentence for converted users. It returns "" if the entry does not record the new
-// source, as is the case before level 12.
+// source, as is the case before v0.19.
 func chooseConversionSentence(row *api.AuditRow) string {
 	sentences := map[string]string{"scim": userConvertedToSCIM, "invited": userConvertedToManual}
 	if row.Subject == "" {

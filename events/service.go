@@ -160,7 +160,7 @@ type SessionInterest uint8
 const (
 	SessionsRequired SessionInterest = iota // the reader gets KindGone if one was dropped
 	SessionsOptional                        // a webhook gets those that are left, so that its cursor keeps up with the feed
-	SessionsOmitted                         // the reader gets only those from below level 17, which are among the other events
+	SessionsOmitted                         // the reader gets only those from before v0.41, which are among the other events
 )
 
 // ReadAfter returns a page of the events after a position. It returns the same errors as List.

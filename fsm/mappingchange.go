@@ -40,7 +40,8 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 	p := *payload.(*command.PutAccess)
 	p.Convert = nil
 	source, ok := tx.state.Organization(tx.organizationID)
-	if !ok {
+	// Before v0.42, the cause of one user's loss can depend on another's grant. A leader of v0.42 may still have such a level.
+	if !ok || tx.state.Level() < levels.V0_42 {
 		return nil
 	}
 	o, _ := tx.writableOrganization()

@@ -302,6 +302,17 @@ func TestPrepare_arrivalUsesThePartsInTheLedger(t *testing.T) {
 	}
 }
 
+// A leader of v0.42 asks for a preparation at any level, but its own nodes make none below 25, where the result could differ.
+func TestPrepare_skipsMappingChangeBeforeV0_42(t *testing.T) {
+	for level, want := range map[uint64]bool{levels.V0_41: false, levels.V0_42: true} {
+		l := newLedgerAt(t, level)
+		c := l.newCommand("acme", &command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessManual}})
+		if isPrepared := prepareMappingChange(newTxn(l.fsm.View().Fork(), &c), c.Payload) != nil; isPrepared != want {
+			t.Errorf("level %d: prepared is %t", level, isPrepared)
+		}
+	}
+}
+
 func TestPrepare_discardFreesResult(t *testing.T) {
 	l := newLedgerAt(t, levels.Max)
 	c := l.newCommand("acme", &command.PutAccess{})

@@ -145,7 +145,7 @@ func (c *Comparison) isFull(chain directory.AuditChain) bool {
 	case chain == directory.ChainBulk:
 		return highVolume >= directory.MaxAuditRows
 	}
-	// Below level 17, bulk and final rows share a limit, and the oldest of both is dropped.
+	// Before v0.41, bulk and final rows share a limit, and the oldest of both is dropped.
 	last := c.chains[chain].last
 	isOldest := last == nil || c.firstBulk == nil || compareRows(last, c.firstBulk) < 0
 	return rows >= directory.MaxAuditRows || highVolume >= directory.MaxAuditRows && isOldest

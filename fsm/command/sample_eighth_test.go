@@ -12,7 +12,7 @@ var importedFields = command.UserFields{
 	Attributes: `{"userName":"kim@acme.example"}`,
 }
 
-// level8Samples contains the command that raises the level to 8, and the samples that require that level.
+// level8Samples contains samples that require the level of v0.11.
 var level8Samples = []command.Payload{
 	&command.PutApplication{ID: "application-1", ApplicationFields: directory.ApplicationFields{
 		Name: "Desktop", RedirectURIs: []string{"com.example.app:/callback"}, Algorithm: "RS256", RefreshTokens: true,

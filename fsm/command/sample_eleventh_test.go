@@ -13,7 +13,7 @@ var autoActivatedRequest = &command.PutConnectionRequest{
 	},
 }
 
-// level11Samples contains the command that raises the level to 11, and the samples that require that level.
+// level11Samples contains samples that require the level of v0.19.
 var level11Samples = []command.Payload{
 	&command.PutApplication{ID: "application-1", SecretHash: sampleHash(15), ApplicationFields: directory.ApplicationFields{
 		Name: "Git", RedirectURIs: []string{"https://git.example/callback"}, PKCEOptional: true, OmitTeams: true,

@@ -19,7 +19,7 @@ var optionSettings = func() directory.ConnectionSettings {
 	return settings
 }()
 
-// level15Samples contains the command that raises the level to 15, and the samples that require that level.
+// level15Samples contains samples that require the level of v0.41.
 var level15Samples = []command.Payload{
 	newLinkingSignIn(4, "name:p1", command.LinkUpdate{
 		UserVersion: 4, Evidence: directory.EvidenceEmail, Continues: "address:jo@acme.example",

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// level5Samples contains the command that raises the level to 5, and the samples that require that level.
+// level5Samples contains samples that require the level of v0.5.
 var level5Samples = []command.Payload{
 	&command.CreateKey{ID: "key-1", Hash: sampleHash(50), KeyFields: directory.KeyFields{
 		Name: "Payroll", Hint: "x7Qz", Rights: []string{"people:read", "teams:write"}, Expires: start + 3_600_000_000,

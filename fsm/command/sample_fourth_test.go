@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// level4Samples contains the command that raises the level to 4, and the samples that require that level.
+// level4Samples contains samples that require the level of v0.5.
 var level4Samples = []command.Payload{
 	&command.PutRole{ID: "billing", RoleFields: directory.RoleFields{Name: "Billing", Description: "Sees invoices"}},
 	&command.PutTeam{ID: "team-1", TeamFields: directory.TeamFields{Name: "Payments"}, NameKey: "payments"},

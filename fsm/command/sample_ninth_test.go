@@ -4,7 +4,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// level9Samples contains the command that raises the level to 9, and the samples that require that level.
+// level9Samples contains samples that require the level of v0.19.
 var level9Samples = []command.Payload{
 	&command.KeepNode{Name: "us-2"},
 }

@@ -18,7 +18,7 @@ var otherCluster = directory.Cluster{
 const smallestArchive = "\x01\x11\x01\x02us\x09cluster-2\x07\x01\x00" +
 	"\x02\x1a\x0eorganization-1\x01\x04acme\x04Acme" + "\x0b\x01\x02"
 
-// level7Samples contains the command that raises the level to 7, and the samples that require that level.
+// level7Samples contains samples that require the level of v0.11.
 var level7Samples = []command.Payload{
 	&command.StepMove{To: directory.MoveRequested, Destination: otherCluster},
 	&command.StepMove{ExpectVersion: 3, To: directory.MoveConsented},

@@ -2,9 +2,7 @@ package command_test
 
 import (
 	"slices"
-
-	"domicile/fsm/command"
 )
 
-// level6Samples contains the command that raises the level to 6, and the samples that require that level.
-var level6Samples = slices.Concat([]command.Payload{}, level6Connections, level6Losses, level6Webhooks, regionSamples)
+// level6Samples contains samples that require the level of v0.11.
+var level6Samples = slices.Concat(level6Connections, level6Losses, level6Webhooks, regionSamples)

@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// level10Samples contains the command that raises the level to 10, and the samples that require that level.
+// level10Samples contains samples that require the level of v0.19.
 var level10Samples = []command.Payload{
 	&command.Import{Steps: []command.Payload{
 		&command.CreateUser{ID: "user-7", Source: directory.SourceJIT, UserFields: importedFields, EmailUnverified: true},

@@ -135,7 +135,7 @@ var level14Samples = []command.Payload{
 	},
 }
 
-// level16Samples contains the command that raises the level to 16, and a command whose effect changed at that level.
+// level16Samples contains a command whose effect changed in v0.41.
 var level16Samples = []command.Payload{
 	&command.Arrive{Reason: directory.ArrivalCopied, From: otherCluster, Parts: []directory.PartID{{1, 2}}},
 }

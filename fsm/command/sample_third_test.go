@@ -5,7 +5,7 @@ import (
 	"domicile/fsm/directory"
 )
 
-// level3Samples contains the command that raises the level to 3, and the samples that require that level.
+// level3Samples contains samples that require the level of v0.5.
 var level3Samples = []command.Payload{
 	&command.PutApplication{
 		ID: "app-3",

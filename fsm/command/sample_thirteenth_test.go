@@ -25,7 +25,7 @@ func newSAMLSignIn(n byte, status directory.GroupStatus, groups ...command.SignI
 	}
 }
 
-// level13Samples contains the command that raises the level to 13, and the samples that require that level.
+// level13Samples contains samples that require the level of v0.19.
 var level13Samples = []command.Payload{
 	&command.PutConnection{
 		ID: "connection-13", Issuer: "JumpCloud", ClientID: "saml:connection-13", ClientSecret: seal.Sealed("key"), Enabled: true,

@@ -4,7 +4,7 @@ import (
 	"domicile/fsm/command"
 )
 
-// level12Samples contains the command that raises the level to 12, and the samples that require that level.
+// level12Samples contains samples that require the level of v0.19.
 var level12Samples = []command.Payload{
 	&command.NoteRecovery{Backup: "backup-1"},
 }

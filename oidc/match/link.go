@@ -47,7 +47,7 @@ func (m *matcher) isOtherID(link *directory.Link) bool {
 }
 
 // hasSource reports whether a link's subject came from the same claim or attribute as the given ID. For a link from before
-// level 15, the source is inferred.
+// v0.41, the source is inferred.
 func (m *matcher) hasSource(link *directory.Link, id directory.AccountID) bool {
 	source := link.Account.Source
 	switch {

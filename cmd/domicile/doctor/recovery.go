@@ -69,7 +69,7 @@ func checkRecovery(e *examination) string {
 // checkRecoveryRecords compares the file's founding and nodes with the region's.
 func checkRecoveryRecords(e *examination) {
 	switch file, region := e.Recovery.Founded, e.Diagnostics.Value.Founded; {
-	case region == nil: // A region that was founded below level 9 has no founding time.
+	case region == nil: // A region that was founded before v0.19 has no founding time.
 	case file.IsZero():
 		e.add(Failed, wholeRegion, "the file does not record the region's founding, so it could found an empty region in its place",
 			"Store the current recovery file. If that has no record either, first run 'domicile region create --dir DIR --adopt'.")
