@@ -160,7 +160,7 @@ func (n *Node) pollDigests(ctx context.Context) agreement.Poll {
 // stops.
 func computeThrottledDigest(view *state.View, stopped <-chan struct{}) (agreement.Sum, error) {
 	hash := sha256.New()
-	err := view.WithQuietSince(0).WriteSnapshot(stoppableWriter{
+	err := view.WriteCanonical(stoppableWriter{
 		&throttledWriter{writer: hash, stopped: stopped, workStart: time.Now()}, stopped,
 	})
 	return agreement.Sum(hash.Sum(nil)), err

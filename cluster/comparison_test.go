@@ -3,6 +3,11 @@ package cluster
 import (
 	"testing"
 	"time"
+
+	"domicile/fsm/command"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
+	"domicile/fsm/state"
 )
 
 func TestComparison_isDue(t *testing.T) {
@@ -26,5 +31,17 @@ func TestComparison_isDue(t *testing.T) {
 		if got := test.latest.isDue(started.Add(test.elapsed)); got != test.due {
 			t.Errorf("%s: due = %v", name, got)
 		}
+	}
+}
+
+// Nodes of one release can remember a refusal in different words, if one has loaded the snapshot of another release.
+func TestComparison_hashesWhatTheDigestHashes(t *testing.T) {
+	ledger := fsmtest.New(t, state.Identity{Region: "us", Cluster: "one"}, levels.Max)
+	if _, err := ledger.Propose(t.Context(), command.Command{Organization: "missing", Payload: &command.DeleteOrganization{}}); err == nil {
+		t.Fatal("the command was not refused")
+	}
+	view := ledger.FSM.View()
+	if got, err := computeThrottledDigest(view, nil); err != nil || got != view.Digest() {
+		t.Errorf("got %x, want %x: %v", got, view.Digest(), err)
 	}
 }

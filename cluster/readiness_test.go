@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"domicile/cluster"
 	"domicile/cluster/clustertest"
@@ -65,6 +66,7 @@ func TestReady_newRegionToleratesStoppedNode(t *testing.T) {
 				t.Errorf("node %d waits for a member that is down", node)
 			}
 		}
+		time.Sleep(time.Minute) // A rise that was proposed before the kill expires.
 		disk.Full.Store(false)
 		c.WaitReady()
 		if level := c.Node(c.WaitForLeader()).Status().Level; level != levels.Previous {

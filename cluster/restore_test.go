@@ -233,3 +233,19 @@ func TestVerifyBackup_returnsSummary(t *testing.T) {
 		}
 	})
 }
+
+func TestBackup_verifiesWhileARefusalIsRemembered(t *testing.T) {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, _, _ := newClusterWithBackup(t, 1, clustertest.Options{})
+		if result, _ := c.Node(0).Propose(t.Context(), clustertest.CreateOrganizationCommand(0)); result.Error == nil {
+			t.Fatal("the organization was created twice")
+		}
+		var backup bytes.Buffer
+		if err := c.Node(0).WriteBackup(&backup, confirmedView(t, c.Node(0))); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := storage.VerifyBackup(&backup, c.Keyring); err != nil {
+			t.Error(err)
+		}
+	})
+}

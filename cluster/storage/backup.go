@@ -100,7 +100,7 @@ func WriteBackup(w io.Writer, view *state.View, keyring *seal.Keyring, id seal.I
 		return fmt.Errorf("write backup: %w", err)
 	}
 	digest := sha256.New()
-	if err := view.WithQuietSince(0).WriteSnapshot(io.MultiWriter(stream, digest)); err != nil {
+	if err := view.WriteCanonical(io.MultiWriter(stream, digest)); err != nil {
 		return fmt.Errorf("write backup: %w", err)
 	}
 	if _, err := stream.Write(digest.Sum(nil)); err != nil {
