@@ -274,7 +274,7 @@ google-api: jq ## check the stand-in for Google and the client against Google's 
 	  $(GO) test $(ALL_TAGS) -count=1 -run TestDiscovery ./internal/google -discovery "$$module/admin/directory/v1/admin-api.json"
 
 .PHONY: upgrade
-upgrade: build ## test a rolling upgrade under load from every release to the current commit (needs the Git history)
+upgrade: build ## test the upgrade from the last release node by node, and from older ones by a full stop (needs the Git history)
 	$(GO) run ./test/chaos -upgrade -binary $(BIN) $(ARGS)
 
 .PHONY: bench

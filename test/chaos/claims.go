@@ -60,11 +60,14 @@ func (f *signInFixture) checkClaims(ctx context.Context, node *region.Node, u *t
 	for i := range want.Teams {
 		ids[i] = want.Teams[i].ID
 	}
-	header, supported, err := f.checkForwardAuth(ctx, node, u)
-	if err != nil || !supported {
+	resp, err := f.getWithSession(ctx, node, u, "/auth/verify")
+	if err != nil {
 		return err
 	}
-	if role, teams := header.Get("X-Auth-Organization-Role"), header.Get("X-Auth-Teams"); role != want.Role ||
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("the proxy got status %d", resp.StatusCode)
+	}
+	if role, teams := resp.Header.Get("X-Auth-Organization-Role"), resp.Header.Get("X-Auth-Teams"); role != want.Role ||
 		teams != strings.Join(ids, ",") {
 		return fmt.Errorf("the proxy got role %q and teams %q, want %q and %q", role, teams, want.Role, strings.Join(ids, ","))
 	}
@@ -96,23 +99,6 @@ func (f *signInFixture) getWithSession(
 		return nil, err
 	}
 	return resp, resp.Body.Close()
-}
-
-// checkForwardAuth checks the user's session as a reverse proxy would. It also reports whether the release supports the
-// endpoint.
-func (f *signInFixture) checkForwardAuth(
-	ctx context.Context, node *region.Node, u *testUser,
-) (header http.Header, supported bool, err error) {
-	resp, err := f.getWithSession(ctx, node, u, "/auth/verify")
-	switch {
-	case err != nil:
-		return nil, false, err
-	case resp.StatusCode == http.StatusNotFound:
-		return nil, false, nil
-	case resp.StatusCode != http.StatusOK:
-		return nil, false, fmt.Errorf("the proxy got status %d", resp.StatusCode)
-	}
-	return resp.Header, true, nil
 }
 
 // fetchIDTokenClaims signs the user in to the application and returns the claims of the ID token.

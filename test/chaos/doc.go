@@ -28,15 +28,20 @@
 // healthy node acknowledged a write. Because machines differ in speed, a gap fails the run only if it is far above its
 // goal. For the feed reader and the webhook receiver, the report shows the time from a change to its delivery instead.
 //
-// With -upgrade, the same clients run against a region while it is upgraded one node at a time (upgrade.go). The region
-// starts on a release listed in RELEASES and ends on the current binary. This mode uses no namespaces, and builds old
-// releases only from this repository's history. It checks the following:
-//   - The guarantees hold while the region runs two releases.
-//   - Until the last node has been upgraded, any node can be rolled back and new features are unavailable.
-//   - Users stay signed in. After every step, every node reports the same roles and teams to applications as the old
-//     release would, even though the groups keep changing.
-//   - From v0.19 on, old and new nodes have the same digest while full logs evict rows and users are erased. So does a node that
-//     joins from a snapshot after the upgrade. The old release's audit exports still verify (fulllogs.go).
+// With -upgrade, the same clients run against a region that starts on a release listed in RELEASES, and ends on the current
+// binary (upgrade.go). This mode uses no namespaces, and builds old releases only from this repository's history (release.go).
+//   - From the last release, the nodes are upgraded one at a time (rolling.go). The guarantees hold while old and new nodes
+//     lead in turn. The level waits for the last node, and until then both other nodes can be rolled back.
+//   - From each older release, all nodes are stopped and upgraded (fullstop.go). Afterward, they list the same users, sessions,
+//     roles and teams (census.go). A node that is upgraded alone says why it stays unready, and keeps its log and term
+//     (raftstore.go). In a second run, a node is left down: the others serve, and refuse it until it is upgraded.
+//
+// Every upgrade also checks the following (upgradesteps.go):
+//   - Users stay signed in. After every step, every ready node reports the same roles and teams to applications as the old
+//     release would, even though the groups keep changing (claims.go).
+//   - From v0.19 on, the nodes have the same digest after full logs have evicted rows and users were erased. So does a node that
+//     joins from a snapshot after the upgrade. The old release's audit exports still verify (fulllogs.go). Because this is slow,
+//     only the second run of an older release does it.
 //   - From v0.41 on, the Google sync changes no user or group that the old release has synced (google.go).
 //   - After the upgrade, an older release of the same level still runs, and a release of a lower level rejects the
 //     data.

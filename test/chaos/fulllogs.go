@@ -31,6 +31,7 @@ type fullLogs struct {
 	dir          string // for exports
 	workers      [logWorkers]logWorker
 	sequence     atomic.Int64 // makes names and client addresses unique
+	erasures     int          // number of workers whose users were erased
 }
 
 // logWorker holds the IDs of the resources that one goroutine changes.
@@ -194,7 +195,10 @@ func (l *fullLogs) write(ctx context.Context) error {
 }
 
 // eraseUsers erases both users of a worker, who have rows all over the logs, and gives the worker new ones.
-func (l *fullLogs) eraseUsers(ctx context.Context, worker int) error {
+// Each call takes the next worker.
+func (l *fullLogs) eraseUsers(ctx context.Context) error {
+	worker := l.erasures
+	l.erasures++
 	w := &l.workers[worker]
 	err := errors.Join(
 		l.callAdminAPI(ctx, http.MethodDelete, "/users/"+w.invited+"?erase=true", nil, nil),
@@ -236,9 +240,12 @@ func (l *fullLogs) verifyAuditLogs(ctx context.Context, old, current string) err
 // trailingLogs is the number of log entries that a node keeps before its last snapshot.
 const trailingLogs = 16_384
 
+// snapshotTimeout is how long it may take until a node under load writes a snapshot.
+const snapshotTimeout = 5 * time.Minute
+
 // rejoinFromSnapshot empties a node's disk once the others have a new snapshot, and can no longer send the start of the log.
 func (l *fullLogs) rejoinFromSnapshot(ctx context.Context, clients *testCluster, tn *testNode) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, snapshotTimeout)
 	defer cancel()
 	status, err := tn.node.FetchStatus(ctx)
 	for _, other := range clients.nodesExcept(tn) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -24,6 +25,7 @@ type googleFixture struct {
 	region   *region.Region
 	login    string // URL of the sign-in page
 	org      region.Organization
+	hasHolds bool     // whether the old release asks an owner about doubtful accounts
 	before   []string // what describe returned on the old release
 }
 
@@ -31,13 +33,13 @@ const googleDomain = "workspace.example"
 
 func googleAddress(name string) string { return name + "@" + googleDomain }
 
-func newGoogleFixture() (*googleFixture, error) {
+func newGoogleFixture(from release) (*googleFixture, error) {
 	google, err := googletest.New(googletest.Config{})
 	if err != nil {
 		return nil, err
 	}
 	google.SetClient("workspace", clientSecret)
-	return &googleFixture{google: google, customer: google.AddCustomer("C0upgrade")}, nil
+	return &googleFixture{google: google, customer: google.AddCustomer("C0upgrade"), hasHolds: from.hasHolds}, nil
 }
 
 func (f *googleFixture) call(ctx context.Context, method, path string, body, out any) error {
@@ -62,7 +64,7 @@ func (f *googleFixture) setUp(ctx context.Context, r *region.Region, login strin
 	}
 	f.putGroup("staff", staff...)
 	f.putGroup("project", "admin", "linked", "recreated")
-	for _, step := range []func(context.Context) error{f.provisionBySCIM, f.start, f.removeUsers} {
+	for _, step := range []func(context.Context) error{f.provisionBySCIM, f.start, f.answerQuestions, f.removeUsers} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -174,6 +176,36 @@ func (f *googleFixture) consent(ctx context.Context) error {
 	return resp.Body.Close()
 }
 
+// answerQuestions confirms what releases without holds assume: an account belongs to the user who has its ID as externalId.
+func (f *googleFixture) answerQuestions(ctx context.Context) error {
+	if !f.hasHolds {
+		return nil
+	}
+	for _, name := range []string{"recreated", "colleague"} {
+		holds, err := f.listHolds(ctx)
+		if err != nil {
+			return err
+		}
+		answer := map[string]any{"answer": "same_person", "version": holds[name].Version}
+		if err := f.call(ctx, http.MethodPost, "/held-sign-ins/"+holds[name].ID+"/resolve", answer, nil); err != nil {
+			return fmt.Errorf("answer the question about %s: %w", name, err)
+		}
+	}
+	_, err := f.run(ctx)
+	return err
+}
+
+// listHolds returns the open questions by the account's name.
+func (f *googleFixture) listHolds(ctx context.Context) (map[string]api.Hold, error) {
+	var list api.Holds
+	err := f.call(ctx, http.MethodGet, "/held-sign-ins", nil, &list)
+	holds := make(map[string]api.Hold)
+	for _, hold := range list.Holds {
+		holds[hold.Account.Subject] = hold
+	}
+	return holds, err
+}
+
 // removeUsers takes access away in each way that Google and an owner can.
 func (f *googleFixture) removeUsers(ctx context.Context) error {
 	f.customer.UpdateUser("suspended", func(u *googletest.User) { u.Suspended = true })
@@ -260,14 +292,15 @@ func (f *googleFixture) checkNobodyChanges(ctx context.Context) error {
 			return fmt.Errorf("the run ended with %+v\nbefore:\n%safter:\n%s", sync, strings.Join(f.before, ""), strings.Join(after, ""))
 		}
 	}
-	var list api.Holds
-	if err := f.call(ctx, http.MethodGet, "/held-sign-ins", nil, &list); err != nil {
-		return err
+	var want []string
+	if !f.hasHolds {
+		want = []string{"namesake"} // The old release has reported a conflict.
 	}
-	if len(list.Holds) != 1 || list.Holds[0].Account.Subject != "namesake" {
-		return fmt.Errorf("the questions are %+v, want one about the conflict that the old release has reported", list.Holds)
+	holds, err := f.listHolds(ctx)
+	if got := slices.Sorted(maps.Keys(holds)); err == nil && !slices.Equal(got, want) {
+		return fmt.Errorf("the questions are about %q, want %q", got, want)
 	}
-	return nil
+	return err
 }
 
 func (f *googleFixture) checkAccountsAreFollowed(ctx context.Context) error {

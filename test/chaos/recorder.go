@@ -82,6 +82,13 @@ func (r *recorder) takeStats() *stats {
 	return old
 }
 
+// countAcks returns the number of acknowledged writes in the current statistics.
+func (r *recorder) countAcks() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.current.acks)
+}
+
 // recordViolationf records that a guarantee was violated.
 func (r *recorder) recordViolationf(format string, args ...any) {
 	r.mu.Lock()

@@ -105,13 +105,16 @@ func (f *signInFixture) applyNodeConfig(_ int, c *config.Config) {
 	c.Mail = config.Mail{SMTP: f.mailServer.Addr, TLS: "none", From: "Upgrade <no-reply@region.example>"}
 }
 
-// setUp creates the users and groups, and signs the users in.
+// setUp creates the organization with its users and groups, and signs the users in.
 //   - Ada is provisioned through SCIM.
 //   - Carl is provisioned and then converted to an invited user.
 //   - Ivy is invited.
 //   - The root user is created on first sign-in.
-func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Organization) error {
-	f.region, f.organization = r, o
+func (f *signInFixture) setUp(ctx context.Context, r *region.Region) (err error) {
+	f.region = r
+	if f.organization, err = r.NewOrganization(ctx, r.Nodes[0], "acme", "", "acme.example"); err != nil {
+		return err
+	}
 	ada, carl, ivy := f.users[0], f.users[1], f.users[2]
 	for _, u := range []*testUser{ada, carl} {
 		if err := f.callSCIM(ctx, http.MethodPost, "/Users", map[string]any{
@@ -139,7 +142,7 @@ func (f *signInFixture) setUp(ctx context.Context, r *region.Region, o region.Or
 		}
 	}
 	var invited struct{ ID string }
-	err := errors.Join(
+	err = errors.Join(
 		f.callAdminAPI(ctx, http.MethodPost, "/users", map[string]any{"email": ivy.email}, &invited),
 		f.callAdminAPI(ctx, http.MethodPost, "/users/convert", map[string]any{"ids": []string{carl.id}, "to": "invited"}, nil),
 		f.callAdminAPI(ctx, http.MethodPatch, "", map[string]any{"root": map[string]any{"email": f.users[3].email}}, nil),
@@ -157,7 +160,7 @@ func (f *signInFixture) callAdminAPI(ctx context.Context, method, path string, b
 
 // callSCIM sends a SCIM request to the next ready node. If id is not nil, the returned resource's ID is stored in *id.
 func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body any, id *string) error {
-	for {
+	for deadline := time.Now().Add(settleTimeout); time.Now().Before(deadline) && ctx.Err() == nil; {
 		f.sequence++
 		node := f.region.Nodes[f.sequence%len(f.region.Nodes)]
 		if node.PID() == 0 || !node.IsReady(ctx) {
@@ -171,6 +174,7 @@ func (f *signInFixture) callSCIM(ctx context.Context, method, path string, body 
 		*id = resource.ID
 		return err
 	}
+	return errors.New("no node is ready")
 }
 
 // registerApplication registers the application that receives the users' claims.

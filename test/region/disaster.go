@@ -3,12 +3,8 @@ package region
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
-	"time"
-
-	"domicile/internal/pause"
 )
 
 // SimulateDiskLoss kills the nodes and deletes their data. It then restarts the nodes, as a process supervisor would.
@@ -29,17 +25,9 @@ func (r *Region) SimulateDiskLoss() error {
 // AwaitNotReady waits until /readyz fails on every node and the response contains the given text. It returns an error if
 // a node becomes ready.
 func (r *Region) AwaitNotReady(ctx context.Context, text string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
 	for _, node := range r.Nodes {
-		for {
-			_, body, _ := node.get(ctx, node.Ops+"/readyz")
-			if strings.HasPrefix(string(body), "[-]") && strings.Contains(string(body), text) {
-				break
-			}
-			if strings.HasPrefix(string(body), "[+]") || pause.For(ctx, 20*time.Millisecond) != nil {
-				return fmt.Errorf("%s responded with %q, want %q; log:\n%s", node.Name, body, text, node.readLogTail())
-			}
+		if err := node.AwaitNotReady(ctx, text); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -227,6 +228,21 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// AwaitNotReady waits until /readyz fails and the response contains the given text. It returns an error if the node becomes ready.
+func (n *Node) AwaitNotReady(ctx context.Context, text string) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for {
+		_, body, _ := n.get(ctx, n.Ops+"/readyz")
+		if strings.HasPrefix(string(body), "[-]") && strings.Contains(string(body), text) {
+			return nil
+		}
+		if strings.HasPrefix(string(body), "[+]") || pause.For(ctx, 20*time.Millisecond) != nil {
+			return fmt.Errorf("%s responded with %q, want %q; log:\n%s", n.Name, body, text, n.readLogTail())
+		}
+	}
 }
 
 func (n *Node) readLogTail() string {

@@ -310,9 +310,8 @@ func (r *Region) AwaitVoters(ctx context.Context) error {
 	return nil
 }
 
-// AwaitMatchingState waits until the given number of nodes have confirmed that all nodes have the same full state, and no node
-// is excluded.
-func (r *Region) AwaitMatchingState(ctx context.Context, witnesses int) error {
+// AwaitMatchingState waits until every node has confirmed that all nodes have the same full state, and no node is excluded.
+func (r *Region) AwaitMatchingState(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
@@ -327,11 +326,11 @@ func (r *Region) AwaitMatchingState(ctx context.Context, witnesses int) error {
 				confirmed++
 			}
 		}
-		if confirmed >= witnesses && problem == nil {
+		if confirmed == len(r.Nodes) && problem == nil {
 			return nil
 		}
 		if pause.For(ctx, 100*time.Millisecond) != nil {
-			return errors.Join(fmt.Errorf("%d nodes have confirmed that all have the same state, want %d", confirmed, witnesses), problem)
+			return errors.Join(fmt.Errorf("%d nodes have confirmed that all have the same state, want %d", confirmed, len(r.Nodes)), problem)
 		}
 	}
 }
