@@ -32,5 +32,5 @@ func CheckReleased(level uint64) error {
 		return nil
 	}
 	return fmt.Errorf("the data has level %d, from a build between two releases; run v0.42 first, "+
-		"as described in docs/upgrading-older.md#from-a-build-between-two-releases", level)
+		"and then follow docs/upgrading-older.md#from-a-build-between-two-releases", level)
 }
