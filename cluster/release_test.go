@@ -248,6 +248,27 @@ func TestLevel_belowPreviousReleaseNodesServeNothing(t *testing.T) {
 	})
 }
 
+func TestLevel_nodeThatWaitsNamesTheOldPeer(t *testing.T) {
+	clustertest.OnFakeClock(t, func(t *testing.T) {
+		c, members := newStoppedCluster(t, levels.V0_41)
+		disk := new(cluster.FaultyDisk)
+		disk.Full.Store(true) // The leader cannot raise the level.
+		startOlderPeer(t, c.Config(2), members[2], levels.V0_41)
+		var nodes []*cluster.Node
+		for i := range 2 {
+			node, err := cluster.StartWithDisk(t.Context(), c.Config(i), disk)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer node.Shutdown(t.Context())
+			nodes = append(nodes, node)
+		}
+		clustertest.Eventually(t, "a node names the peer", func() bool {
+			return strings.Contains(fmt.Sprint(nodes[0].CheckReady(), nodes[1].CheckReady()), "raised from 24: node-2 runs release-24")
+		}, func() any { return nodes[0].CheckReady() })
+	})
+}
+
 func TestStart_refusesLogOfLevelBetweenReleasesUnchanged(t *testing.T) {
 	clustertest.OnFakeClock(t, func(t *testing.T) {
 		c, _ := newStoppedCluster(t, 20)

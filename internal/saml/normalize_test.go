@@ -135,6 +135,10 @@ func TestVerify_readsOtherEncodings(t *testing.T) {
 			{"UTF-16BE", unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String},
 			{"ISO-8859-1", charmap.ISO8859_1.NewEncoder().String},
 			{"windows-1252", charmap.Windows1252.NewEncoder().String},
+			{"Windows-1252", func(text string) (string, error) { // with an undefined byte in a comment
+				encoded, err := charmap.Windows1252.NewEncoder().String(text)
+				return strings.Replace(encoded, "?>", "?><!--\x81-->", 1), err
+			}},
 		} {
 			encoded := must(c.encode(`<?xml version="1.0" encoding="` + c.name + `"?>` + document))
 			got, err := f.verify(base64.StdEncoding.EncodeToString([]byte(encoded)))

@@ -28,13 +28,14 @@ func Decode(raw []byte) ([]byte, error) { return DecodeAs(raw, nil) }
 // also valid as UTF-8, and would read differently, is an error.
 func DecodeAs(raw []byte, unmarked encoding.Encoding) ([]byte, error) {
 	text := bytes.NewBuffer(make([]byte, 0, len(raw)+bytes.MinRead))
-	if _, err := text.ReadFrom(newDecoder(bytes.NewReader(raw), unmarked)); err != nil {
-		return nil, err
-	}
+	_, err := text.ReadFrom(newDecoder(bytes.NewReader(raw), unmarked))
 	if unmarked != nil {
-		if asUTF8, err := Decode(raw); err == nil && !bytes.Equal(asUTF8, text.Bytes()) {
+		if asUTF8, notUTF8 := Decode(raw); notUTF8 == nil && !bytes.Equal(asUTF8, text.Bytes()) {
 			return nil, errors.New("is valid UTF-8, and the named encoding could garble it; save all files as UTF-8, and name no encoding")
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 	return text.Bytes(), nil
 }

@@ -105,8 +105,10 @@ func TestDecodeAs_usesTheEncodingUnlessTheFileHasAMark(t *testing.T) {
 }
 
 func TestDecodeAs_rejectsUTF8ThatTheEncodingWouldGarble(t *testing.T) {
-	if got, err := DecodeAs([]byte("Zoë"), charmap.Windows1252); err == nil || !strings.Contains(err.Error(), "is valid UTF-8") {
-		t.Errorf("read as %q, %v", got, err)
+	for _, name := range []string{"Zoë", "Łukasz"} { // Windows-1252 lacks a byte of the second.
+		if got, err := DecodeAs([]byte(name), charmap.Windows1252); err == nil || !strings.Contains(err.Error(), "is valid UTF-8") {
+			t.Errorf("%s is read as %q, %v", name, got, err)
+		}
 	}
 	if got, err := DecodeAs([]byte("Zoe"), charmap.Windows1252); string(got) != "Zoe" {
 		t.Errorf("ASCII is read as %q, %v", got, err)
