@@ -105,20 +105,27 @@ func (s *Service) findKeyBySecret(ctx context.Context, secret string) (*director
 	return s.findKeyByHash(ctx, seal.HashToken(secret))
 }
 
-// findKeyByHash returns the unexpired key with the given hash. It checks the local view first and then falls back to a
-// confirmed view, which is more expensive. The fallback finds keys that another node has just created.
+// findKeyByHash returns the working key with the given hash. It checks the local view first and then falls back to a
+// confirmed view, which is more expensive. The fallback finds keys that another node has just created or revived.
 func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*directory.Key, error) {
 	now := directory.Time(s.deps.Now().UnixMicro())
+	var refusal error
 	for _, freshness := range []state.Freshness{state.Local(), state.Confirmed()} {
 		view, err := s.deps.Viewer.View(ctx, freshness)
 		if err != nil {
 			return nil, err
 		}
-		if key, ok := view.KeyByHash(hash); ok && !key.Expired(now) {
+		switch key, ok := view.KeyByHash(hash); {
+		case !ok || key.Expired(now):
+			refusal = invalidKeyError()
+		case view.KeyStatus(key, now) == directory.KeyStopped:
+			refusal = directory.Errorf(directory.KindUnauthenticated, "",
+				"the API key or link has stopped, because it belongs to someone who is no longer an active owner; ask one of the organization's owners")
+		default:
 			return key, nil
 		}
 	}
-	return nil, invalidKeyError()
+	return nil, refusal
 }
 
 func invalidKeyError() error {

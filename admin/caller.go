@@ -71,11 +71,7 @@ func (s *Service) findSessionOrganization(ctx context.Context, session *director
 
 // deriveUserAuthority returns a user's access level in the console, or 0 if the user has no access.
 func deriveUserAuthority(o *state.Organization, user *directory.User, now directory.Time) api.Authority {
-	if user.Source == directory.SourceRoot && o.Record().AccountKind(user.Email()) != directory.AccountRoot ||
-		o.IsLockedOut(user, now) {
-		return 0
-	}
-	return authorities[o.DeriveAccess(user, now).Role]
+	return authorities[o.ConsoleRole(user, now)]
 }
 
 // authorities maps each organization role to its access level in the console.

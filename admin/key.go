@@ -103,20 +103,45 @@ func (s *Service) mintKey(
 			return nil, "", err
 		}
 	}
-	prefix := "link"
-	if key.Kind == directory.KeyAPI {
-		prefix = "key"
-	}
-	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_" + prefix + "_")
-	plaintext := secret.Reveal()
+	plaintext, hash, hint := s.mintKeySecret(key.Kind)
 	key.ID, key.Organization, key.Hash = directory.KeyID(s.deps.NewID()), directory.OrganizationID(call.Organization), hash
-	key.Name, key.Hint, key.Actor = strings.TrimSpace(key.Name), plaintext[len(plaintext)-hintLength:], call.Actor
+	key.Name, key.Hint, key.Actor = strings.TrimSpace(key.Name), hint, call.Actor
 	if err := cmp.Or(directory.ValidateText("name", key.Name), key.Validate(directory.Time(now.UnixMicro()))); err != nil {
 		return nil, "", err
 	}
 	result, err := s.Propose(ctx, call, &command.CreateKey{ID: key.ID, Hash: hash, KeyKind: key.Kind, KeyFields: key.KeyFields})
 	key.Created = result.Created
 	return view, plaintext, err
+}
+
+func (s *Service) mintKeySecret(kind directory.KeyKind) (plaintext string, hash directory.Hash, hint string) {
+	prefix := "link"
+	if kind == directory.KeyAPI {
+		prefix = "key"
+	}
+	secret, hash := seal.MintToken("dom_" + s.deps.Region.ID + "_" + prefix + "_")
+	plaintext = secret.Reveal()
+	return plaintext, hash, plaintext[len(plaintext)-hintLength:]
+}
+
+// adoptKey makes the caller the holder of an organization's API key. The ledger refuses a caller who is not a person.
+func (s *Service) adoptKey(ctx context.Context, call api.Call, in api.KeyAdoption) (api.AdoptedKey, error) {
+	adopt, secret := &command.AdoptKey{ID: directory.KeyID(call.ID)}, ""
+	if !in.KeepSecret {
+		secret, adopt.Hash, adopt.Hint = s.mintKeySecret(directory.KeyAPI)
+	}
+	if _, err := s.Propose(ctx, call, adopt); err != nil {
+		return api.AdoptedKey{}, err
+	}
+	view, keys, err := s.findActiveKeys(ctx, call, func(k *directory.Key) bool { return k.ID == adopt.ID })
+	if len(keys) == 0 {
+		return api.AdoptedKey{}, cmp.Or(err, ledger.NotFoundError("key", call.ID))
+	}
+	out := api.AdoptedKey{Key: s.toAPIKey(view, keys[0]), Secret: api.Secret(secret)}
+	if in.KeepSecret {
+		out.Warnings = []string{"The key has its old secret. Anyone who knows it, including its former holder, can use the key."}
+	}
+	return out, nil
 }
 
 // resolveOrganizationID returns the ID for an item in a list of organizations, which is an ID or a slug.
@@ -202,6 +227,8 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 		Attributes:    k.Attributes,
 		Maker:         k.Actor,
 		CreatorLeft:   s.hasCreatorLostAccess(view, k),
+		Holder:        view.HolderOf(k),
+		Status:        view.KeyStatus(k, directory.Time(s.deps.Now().UnixMicro())).String(),
 		Created:       k.Created.UTC(),
 		Expires:       k.Expires.UTC(),
 		LastUsed:      k.LastUsed.UTCOrNil(),
@@ -209,6 +236,9 @@ func (s *Service) toAPIKey(view *state.View, k *directory.Key) api.Key {
 	}
 	if k.Kind == directory.KeyConsoleLink {
 		out.Kind = "browser"
+	}
+	if out.Status == directory.KeyStopping.String() {
+		out.Stops = min(k.GraceEnds, k.Expires).UTCOrNil()
 	}
 	return out
 }
@@ -221,16 +251,8 @@ func (s *Service) hasCreatorLostAccess(view *state.View, k *directory.Key) bool 
 		creator, ok := view.KeyByActor(k.Organization, k.Actor)
 		return !ok || creator.Expired(now)
 	}
-	id, isUser := strings.CutPrefix(k.Actor, directory.ActorUserPrefix)
-	if !isUser {
-		return false
-	}
 	o, ok := view.Organization(k.Organization)
-	if !ok {
-		return true
-	}
-	user, ok := o.User(directory.ResourceID(id))
-	return !ok || !user.Active || deriveUserAuthority(o, user, now) < api.Owner
+	return ok && o.HasLostRole(k.Actor, directory.RoleOwner, now)
 }
 
 // convertIDs converts a slice of IDs to another string type.

@@ -78,6 +78,7 @@ func (s *Service) organizationOperations() []api.Handler {
 		api.Bind(do.CreateOrganizationKey, s.createOrganizationKey),
 		api.Bind(do.ListOrganizationKeys, s.listKeys),
 		api.Bind(do.RevokeOrganizationKey, s.revokeKey),
+		api.Bind(do.AdoptOrganizationKey, s.adoptKey),
 		api.Bind(do.CreateConsoleLink, s.createConsoleLink),
 		api.Bind(do.CreateSetupLink, s.createSetupLink),
 		api.Bind(do.ListSetupLinks, s.listSetupLinks),

@@ -28,7 +28,7 @@ var operationsByAuthority = map[api.Authority]string{
 		updateBrand deleteBrand importPart putReferenceIds getRegionSnapshot getRegionEventSource
 		createAPI listAPIs getAPI updateAPI deleteAPI rotateAPISecret finishAPIRotation`,
 	api.Owner: `enableIdentityAssertions disableIdentityAssertions
-		listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
+		listAttributes createOrganizationKey listOrganizationKeys listOrganizationKeyDescendants revokeOrganizationKey adoptOrganizationKey createSetupLink listSetupLinks revokeSetupLink listEvents createWebhook
 		listWebhooks getWebhook updateWebhook deleteWebhook rotateWebhookSecret finishWebhookRotation replayWebhook testWebhook
 		getActivity getHealth updateSAMLMetadata
 		getGoogleSync updateGoogleSync deleteGoogleSync listGoogleGroups listGoogleFindings runGoogleSync approveGooglePlan readmitGoogleUser

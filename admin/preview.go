@@ -73,6 +73,11 @@ func (p *Preview) CountEndedAgents(organization string) (ended int) {
 	return ended
 }
 
+// FindStoppedKeys returns the names of an organization's API keys and setup links that have stopped.
+func (p *Preview) FindStoppedKeys(organization string) []string {
+	return access.FindStoppedKeys(p.sandbox.Original(), p.sandbox.Current(), directory.OrganizationID(organization), p.now())
+}
+
 // AffectedOrganizations is a number of organizations, and of their active users.
 type AffectedOrganizations struct{ Organizations, Users int }
 

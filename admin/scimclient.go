@@ -25,6 +25,8 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 		Name:          scimclient.Name,
 		RedirectURIs:  scimclient.RedirectURIs,
 		Created:       scimclient.Created.UTC(),
+		Creator:       scimclient.Creator,
+		CreatorLeft:   o.HasLostRole(scimclient.Creator, directory.RoleOwner, directory.Time(s.deps.Now().UnixMicro())),
 		Tokens:        collections.Map(tokens, toAPISCIMToken),
 		AuthorizeURL:  s.deps.Region.URL + "/oauth/authorize",
 		TokenURL:      s.deps.Region.URL + "/oauth/token",

@@ -69,6 +69,7 @@ func (s *Service) toAPISetupLink(view *state.View, k *directory.Key) api.SetupLi
 		ReturnURL:   k.ReturnURL,
 		Maker:       k.Actor,
 		CreatorLeft: s.hasCreatorLostAccess(view, k),
+		Status:      view.KeyStatus(k, directory.Time(s.deps.Now().UnixMicro())).String(),
 		Created:     k.Created.UTC(),
 		Expires:     k.Expires.UTC(),
 		Opened:      k.Opened.UTCOrNil(),

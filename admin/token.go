@@ -29,6 +29,7 @@ func toAPISCIMToken(t *directory.Token) api.ScimToken {
 		Name:     t.Name,
 		Hint:     t.Hint,
 		Created:  t.Created.UTC(),
+		Creator:  t.Creator,
 		Expires:  t.Expires.UTCOrNil(),
 		LastUsed: t.LastUsed.UTCOrNil(),
 		LastIP:   t.LastIP,
@@ -87,10 +88,12 @@ func (s *Service) createSCIMToken(ctx context.Context, call api.Call, in api.New
 
 // listSCIMTokens returns an organization's bearer tokens, oldest first. OAuth tokens are listed with their clients instead.
 func (s *Service) listSCIMTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
-	return api.ScimTokens{
-		Tokens:           collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), toAPISCIMToken),
-		RejectedRequests: int(o.SyncContact().RejectedRequests),
-	}, nil
+	tokens := collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), func(t *directory.Token) api.ScimToken {
+		out := toAPISCIMToken(t)
+		out.CreatorLeft = o.HasLostRole(t.Creator, directory.RoleOwner, directory.Time(s.deps.Now().UnixMicro()))
+		return out
+	})
+	return api.ScimTokens{Tokens: tokens, RejectedRequests: int(o.SyncContact().RejectedRequests)}, nil
 }
 
 // revokeSCIMToken revokes a token of any kind. Each node rejects the token as soon as it has applied the command.

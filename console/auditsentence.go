@@ -173,6 +173,7 @@ var auditEvents = map[string]string{
 	"group.deleted":                      "{actor} deleted the group {subject}",
 	"key.created":                        "{actor} created the key {subject}",
 	"key.deleted":                        "{actor} revoked the key {subject}",
+	"key.adopted":                        "{actor} adopted the key {subject}",
 	"key.opened":                         "{actor} opened a link",
 	"link.deleted":                       "{actor} unlinked an account from the connection {subject}",
 	"loss.restore_ended":                 "{actor} removed access that had been restored",

@@ -1,9 +1,13 @@
 package console
 
 import (
+	"cmp"
 	"maps"
+	"strings"
 
 	"domicile/admin"
+	"domicile/admin/access"
+	"domicile/internal/api"
 )
 
 // impact says how many users or organizations lose access through an action.
@@ -23,7 +27,8 @@ func (i *impact) add(req *Request, text string, count int, more ...any) *impact 
 type impactCounter func(*Request, *admin.Preview) *impact
 
 // previewImpact runs an action on a copy of the ledger, as if the user had confirmed it. An action that would fail does so here,
-// before the user is asked. The action must use only the request that it is given.
+// before the user is asked. Any action may take the owner role away, so the result always names the keys that stop.
+// The action must use only the request that it is given.
 func previewImpact(req *Request, action Action, count impactCounter) (*impact, error) {
 	preview, err := req.Console.NewPreview(req)
 	if err != nil {
@@ -35,7 +40,28 @@ func previewImpact(req *Request, action Action, count impactCounter) (*impact, e
 	if _, err := action(&confirmed); err != nil {
 		return nil, err
 	}
-	return count(req, preview), nil
+	counted := count(req, preview)
+	if keys := preview.FindStoppedKeys(req.Organization.ID); len(keys) > 0 && api.Do.ListOrganizationKeys.Allows(req.Caller) {
+		counted = cmp.Or(counted, new(impact))
+		counted.Sentences = append(counted.Sentences, req.Language.Text(access.StoppedKeysWarning, strings.Join(keys, ", ")))
+	}
+	return counted, nil
+}
+
+// withStoppedKeys adds only the keys that stop to the confirmation of an action, if there are any.
+func withStoppedKeys(action Action) Action {
+	return withImpact(func(*Request, *admin.Preview) *impact { return nil }, action)
+}
+
+// confirmIfKeysStop asks before an action that needs no confirmation unless it stops API keys.
+func confirmIfKeysStop(prompt confirmPrompt, action Action) Action {
+	return func(req *Request) (Result, error) {
+		asked, err := withStoppedKeys(withUserConfirmation(prompt, action))(req)
+		if data, isPrompt := asked.Data.(confirmPrompt); err == nil && isPrompt && data.Impact == nil {
+			return action(req)
+		}
+		return asked, err
+	}
 }
 
 // withImpact adds numbers to the confirmation of an action, which is a bulk action or comes from withConfirmation.

@@ -10,12 +10,11 @@ import (
 var keyPages = []Page{
 	{
 		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListOrganizationKeys,
-		Guide: "docs/customers/console.md#use-the-api",
+		Guide: "docs/customers/api-keys.md",
 		Show:  showOrganizationKeys, Actions: map[string]Action{
 			"create":      createOrganizationKey,
 			"revoke":      newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey),
-			"revoke-only": newRevokeKeyAction(api.Do.RevokeOrganizationKey, false),
-			"revoke-all":  newRevokeKeyAction(api.Do.RevokeOrganizationKey, true),
+			"adopt":       adoptKey,
 			"link":        createSetupLink,
 			"revoke-link": revokeSetupLink,
 
@@ -24,7 +23,7 @@ var keyPages = []Page{
 			"create-machine": createMachineClient,
 			"revoke-machine": revokeMachineClient,
 		},
-		Tasks: []string{"Create or revoke an API key: keys, tokens, credentials"},
+		Tasks: []string{"Create, adopt or revoke an API key: keys, tokens, credentials, stopped"},
 	},
 }
 
@@ -32,10 +31,8 @@ var regionKeyPages = []Page{
 	{
 		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
 		Actions: map[string]Action{
-			"create":      createRegionKey,
-			"revoke":      newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey),
-			"revoke-only": newRevokeKeyAction(api.Do.RevokeKey, false),
-			"revoke-all":  newRevokeKeyAction(api.Do.RevokeKey, true),
+			"create": createRegionKey,
+			"revoke": newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey),
 		},
 		Tasks: []string{"Create or revoke an API key: keys, tokens, credentials"},
 	},
@@ -53,34 +50,37 @@ type revokeKeyData struct {
 }
 
 // newRevokeKeyConfirmation returns an action that revokes an API key after confirmation. If the key was used to create other
-// keys or links, the action lists them and asks whether to revoke them too.
+// keys or links, the confirmation lists them, and they are revoked too unless the user declines.
 func newRevokeKeyConfirmation(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
 	return func(req *Request) (Result, error) {
-		id := req.Form.Get("id")
-		created, err := runOp(req, list, api.None{}, id)
-		switch {
-		case err != nil:
-			return Result{}, err
-		case len(created.Descendants) > 0:
-			return Result{
-				File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""},
-			}, nil
+		id, cascade := req.Form.Get("id"), req.Form.Has("cascade")
+		if req.Form.Has("sure") {
+			_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, id)
+			if cascade {
+				return Result{Text: "The key was revoked, along with all keys and links that it created."}, err
+			}
+			return Result{Text: "The key was revoked."}, err
 		}
-		return withConfirmation(revokeKeyPrompt, newRevokeKeyAction(revoke, false))(req)
+		created, err := runOp(req, list, api.None{}, id)
+		if err != nil || len(created.Descendants) == 0 {
+			return req.askToConfirm(revokeKeyPrompt), err
+		}
+		return Result{File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""}}, nil
 	}
 }
 
-func newRevokeKeyAction(revoke api.Operation[api.KeyRevocation, api.None], cascade bool) Action {
-	result := Result{Text: "The key was revoked."}
-	if cascade {
-		result = Result{Text: "The key was revoked, along with all keys and links that it created."}
+func adoptKey(req *Request) (Result, error) {
+	if !req.Form.Has("sure") {
+		return Result{File: "adopt-key", Data: api.Key{ID: req.Form.Get("id"), Name: req.Form.Get("name")}}, nil
 	}
-	return func(req *Request) (Result, error) {
-		_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, req.Form.Get("id"))
-		return result, err
+	keep := req.Form.Get("secret") == "keep"
+	adopted, err := runOp(req, api.Do.AdoptOrganizationKey, api.KeyAdoption{KeepSecret: keep}, req.Form.Get("id"))
+	if keep {
+		return Result{Text: "You now hold the key. It works with its old secret."}, err
 	}
+	return showKeySecret(api.CreatedKey{Key: adopted.Key, Secret: adopted.Secret}, err)
 }
 
 // permissionSubject is a kind of resource for which an API key can have read or write permission.
@@ -104,6 +104,7 @@ const organizationSubjectCount = 14
 type keyList struct {
 	api.Keys
 	Subjects []permissionSubject
+	Holders  map[string]string  // the name of each key's holder, by actor; nil on the region's page
 	Links    *api.SetupLinks    // nil on the region's page, which has no setup links
 	Machines *machineClientList // nil if the page has no section for machine clients
 
@@ -136,8 +137,12 @@ func showOrganizationKeys(req *Request) (any, error) {
 	}
 	clients, err := runOp(req, api.Do.ListScimClients, api.None{})
 	sync := directorySyncData{Organization: organization, Tokens: tokens.Tokens, Clients: clients.Clients}
+	holders, actors := make(map[string]string), make(map[string]actorView)
+	for _, key := range keys.Keys {
+		holders[key.Holder] = req.describeActor(req.lookupActor(key.Holder, actors)).Name
+	}
 	return keyList{
-		Keys: keys, Subjects: permissionSubjects[:organizationSubjectCount], Links: &links, Machines: machines,
+		Holders: holders, Keys: keys, Subjects: permissionSubjects[:organizationSubjectCount], Links: &links, Machines: machines,
 		Tokens: tokens.Tokens, SCIMEnabled: organization.SCIM == directory.SCIMActive.String(), KeepsCredentials: sync.KeepsCredentials(),
 	}, err
 }

@@ -22,8 +22,8 @@ var peoplePages = []Page{
 		Actions: map[string]Action{
 			"invite":    withOwnerConfirmation(inviteUser),
 			"hand-over": convertToSCIM.run, "take": withEndedAgents(manageManually.run), "add-to-team": addUsersToTeam,
-			"activate": activateUsers.run, "deactivate": deactivateUsers.run, "sign-out": withEndedAgents(signOutUsers.run),
-			"delete": deleteUsers.run, "reinvite": resendInvitations.run, "block": blockUsers.run,
+			"activate": activateUsers.run, "deactivate": withStoppedKeys(deactivateUsers.run), "sign-out": withEndedAgents(signOutUsers.run),
+			"delete": withStoppedKeys(deleteUsers.run), "reinvite": resendInvitations.run, "block": withStoppedKeys(blockUsers.run),
 		},
 		Tasks: []string{
 			"Remove a leaver’s access: leavers, block, deactivate, offboarding, fired, terminate, revoke, sessions",

@@ -82,7 +82,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
 		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
-		{api.Do.GetReplacement, l.checkReplacement},
+		{api.Do.GetReplacement, l.checkReplacement}, {api.Do.ListOrganizationKeys, l.checkKeys},
 	} {
 		if check.requires.Allows(req.Caller) {
 			err = cmp.Or(err, check.run())
@@ -321,10 +321,13 @@ func (l *attentionList) checkDomains() error {
 	return err
 }
 
-// checkSCIMTokens adds the used tokens that expire soon.
+// checkSCIMTokens adds the used tokens that expire soon, and those that a leaver created.
 func (l *attentionList) checkSCIMTokens() error {
 	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
 	for _, token := range tokens.Tokens {
+		if token.CreatorLeft {
+			l.addLeaversCredential(token.ID, token.Name, token.Creator)
+		}
 		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
 			l.add(warning, "docs/customers/directory-sync.md#rotate-a-token-or-secret",
 				"The SCIM token “%s” expires soon. Replace it, or directory sync will stop.", token.Name).
@@ -342,6 +345,9 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	}
 	clients, err := runOp(l.req, api.Do.ListScimClients, api.None{})
 	for _, client := range clients.Clients {
+		if client.CreatorLeft {
+			l.addLeaversCredential(client.ID, client.Name, client.Creator)
+		}
 		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
 		switch advice, pageURL := adviseOnSecrets(client), l.req.URL("/directory-sync"); {
 		case advice == nil || slices.ContainsFunc(health.RejectedCredentials, isRejected):

@@ -17,18 +17,18 @@ var userPage = Page{
 	Actions: map[string]Action{
 		"save":       newFormAction(api.Do.UpdateUser, Result{Text: "The user was updated."}),
 		"activate":   newFormAction(api.Do.UpdateUser, Result{Text: "The user was activated."}),
-		"deactivate": deactivateUser,
+		"deactivate": withStoppedKeys(deactivateUser),
 		"reinvite":   newFormAction(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 		"leave-team": removeUserFromTeam,
-		"give":       withOwnerConfirmation(assignRole),
+		"give":       withOwnerConfirmation(confirmIfKeysStop(replaceOwnerRolePrompt, assignRole)),
 		"take":       removeRole,
-		"delete":     deleteUser,
+		"delete":     withStoppedKeys(deleteUser),
 		"sign-out":   signOutUser,
 		"export":     exportUser,
 		"unlink":     unlinkUser,
 		"link":       linkAccount,
 		"move-link":  linkAccount,
-		"block":      blockUser,
+		"block":      withStoppedKeys(blockUser),
 		"unblock":    unblockUser,
 
 		"revoke-agent": revokeAgent,
@@ -201,6 +201,8 @@ func (p *personData) loadActivity(req *Request, holds []holdView) error {
 	}
 	return addMissingDomains(req, p.Activity.SignIns)
 }
+
+var replaceOwnerRolePrompt = confirmPrompt{Title: "Change the role of %s?", Text: "The user will no longer be an owner.", Button: "Assign role"}
 
 func assignRole(req *Request) (Result, error) {
 	if req.Form.Get("role") == "" {

@@ -39,6 +39,12 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
 	}
+	for _, grant := range g.Put {
+		// Whoever gives a role answers for it, or a leaver could pass one on through somebody else's invitation.
+		if grant.Team == "" && grant.Role.Rank() >= directory.RoleAdministrator.Rank() {
+			changed = tx.adoptInvitation(o, grant.User) || changed
+		}
+	}
 	tx.dropStaleRoleOverrides(o, drop)
 	if !changed {
 		return command.Result{}, nil

@@ -154,6 +154,8 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindCreateKey:               typedHandler(createKey),
 	command.KindOpenKey:                 typedHandler(recordLinkOpened),
 	command.KindDeleteKey:               typedHandler(deleteKey),
+	command.KindAdoptKey:                orgHandler(adoptKey),
+	command.KindAnnounceKeys:            typedHandler(announceKeys),
 	command.KindMoveUser:                orgHandler(changeUserEmail),
 	command.KindPutWebhook:              typedHandler(putWebhook),
 	command.KindDeleteWebhook:           typedHandler(deleteWebhook),
@@ -283,7 +285,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	if refusal := tx.checkGoogleRun(c); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if c.ProtectOwners {
+	if c.ProtectOwners || tx.isLeaversKey() {
 		apply = withOwnerProtection(apply)
 	}
 	result, refusal := apply(tx, c.Payload)

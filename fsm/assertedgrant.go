@@ -13,7 +13,7 @@ func openAssertedGrant(tx *txn, o *state.Organization, cmd *command.OpenAsserted
 	if !ok || user.Version != cmd.UserVersion || !isAssertionCurrent(o, cmd) {
 		return command.Result{}, directory.Errorf(directory.KindStale, "connection", "the connection changed during the sign-in")
 	}
-	if user.Source == directory.SourceRoot || o.IsInvitationExpired(user, tx.now) {
+	if user.Source == directory.SourceRoot || !o.CanAcceptInvitation(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
 	grant := cmd.Grant()

@@ -210,7 +210,7 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	}
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && o.IsInvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || kind == directory.AccountInvited && !o.CanAcceptInvitation(user, tx.now) {
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email",
 			"this email address has no account in the organization")
 	}

@@ -108,9 +108,10 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 		return
 	}
 	_, domain, _ := strings.Cut(old.UserNameKey, "@")
+	isStopped := o.IsInvitationStopped(old, tx.now)
 	for _, grant := range slices.Collect(o.GrantsOf(old.Number)) {
 		externalOwner := grant.Team == "" && grant.Role == directory.RoleOwner && !slices.Contains(o.Record().Domains, domain)
-		if externalOwner || grant.Expired(tx.now) || invitation.Expired(tx.now) {
+		if externalOwner || grant.Team == "" && isStopped || grant.Expired(tx.now) || invitation.Expired(tx.now) {
 			continue
 		}
 		moved := *grant
@@ -143,6 +144,7 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, p *
 		Sent:         tx.now,
 		Expires:      p.Expires,
 		Actor:        tx.actor,
+		Sender:       tx.person(),
 		ReturnURL:    strings.Clone(p.ReturnURL),
 		NoEmail:      p.NoEmail,
 	})
@@ -207,6 +209,7 @@ func sendInvitation(tx *txn, o *state.Organization, s *command.SendInvitation) (
 		next.Expires = s.Expires
 	}
 	state.Invitations.Put(o, &next)
+	tx.adoptInvitation(o, user.ID)
 	tx.signInUser = user
 	tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	tx.auditManual("user.invited_again", string(s.ID), "")

@@ -29,9 +29,12 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
 	// key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= levels.V0_19 {
-		if _, exists := tx.state.KeyByActor(key.Organization, tx.actor); !exists {
+		switch _, exists := tx.state.KeyByActor(key.Organization, tx.actor); {
+		case !exists:
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
 				"the API key used for this request has been revoked")
+		case tx.isLeaversKey():
+			return command.Result{}, leaversKeyError()
 		}
 	}
 	_, idTaken := tx.state.Key(key.Organization, key.ID)
@@ -62,6 +65,11 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	return tx.resultForChange(tx.now), nil
 }
 
+func leaversKeyError() *directory.Error {
+	return directory.Errorf(directory.KindForbidden, "",
+		"this API key belongs to someone who is no longer an active owner, so it cannot create keys, links or owners until it is adopted")
+}
+
 func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, k.ID)
 	switch {
@@ -89,6 +97,7 @@ func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error)
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", k.ID)
 	}
 	state.Keys.Delete(tx.state, key)
+	tx.disownInvitations(key)
 	tx.audit("key.deleted", string(k.ID), key.Name, auditDiff(tx, key, nil, apiKeyAuditValues)...)
 	return tx.resultForChange(key.Created), nil
 }
@@ -121,7 +130,7 @@ func (tx *txn) recordKeyCreators() {
 func (tx *txn) auditKeyCreator() {
 	if key, ok := tx.state.KeyByActor(tx.organizationID, tx.actor); ok && tx.state.Level() >= levels.V0_19 {
 		tx.auditRow.Changes = append(tx.auditRow.Changes, directory.AuditChange{
-			Field: "key_created_by", New: tx.state.CreatorsOf(key)[0],
+			Field: "key_created_by", New: tx.state.HolderOf(key),
 		})
 	}
 }

@@ -30,7 +30,9 @@ func withOwnerProtection(apply applyFunc) applyFunc {
 		}
 		tx.state.RollBack(checkpoint)
 		tx.cause, tx.lost, tx.preparedLosses = directory.LossStep{}, nil, nil
-		if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
+		if tx.isLeaversKey() {
+			refusal = leaversKeyError()
+		} else if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) {
 			refusal = directory.Errorf(directory.KindForbidden, refusal.Field,
 				"the API key must have the owners:write permission to create or change an owner")
 		}

@@ -26,7 +26,7 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 	}
 	client := &directory.SCIMClient{
 		ID: s.ID, Organization: tx.organizationID, Name: s.Name, SecretHash: s.SecretHash, RedirectURIs: s.RedirectURIs,
-		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq,
+		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq, Creator: tx.person(),
 	}
 	for _, secret := range client.Secrets() {
 		o.ForgetRetiredCredential(secret.Hash)
@@ -75,7 +75,7 @@ func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecre
 			"a secret rotation is already in progress; finish it, or set replace_newest if the new secret is lost")
 	}
 	next := client.WithSecret(s.Secret, tx.now)
-	next.Version = tx.seq
+	next.Version, next.Creator = tx.seq, tx.person()
 	for _, secret := range client.Secrets() {
 		switch {
 		case !secret.IsValid(tx.now):

@@ -29,7 +29,7 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 			"the connection changed during the sign-in")
 	}
 	user, ok := o.User(cmd.User)
-	if !ok || !user.Active || user.Source == directory.SourceRoot || o.IsInvitationExpired(user, tx.now) {
+	if !ok || !user.Active || user.Source == directory.SourceRoot || !o.CanAcceptInvitation(user, tx.now) {
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "user", "the user is not allowed to sign in")
 	}
 	if o.IsLockedOut(user, tx.now) {

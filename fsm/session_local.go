@@ -74,7 +74,7 @@ func authorizeLocalSignIn(
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil
 	}
-	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || o.IsInvitationExpired(user, tx.now) {
+	if kind == directory.AccountNone || user.ID != cmd.User || !user.Active || !o.CanAcceptInvitation(user, tx.now) {
 		return 0, directory.Errorf(directory.KindForbidden, "email",
 			"this email address cannot be used to sign in to this organization")
 	}

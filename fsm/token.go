@@ -108,12 +108,14 @@ func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 		tx.state.RetireToken(o, existing[i], directory.CredentialReplaced)
 	}
 	o.ForgetRetiredCredential(t.Hash)
+	creator := ""
 	if t.Kind == directory.TokenBearer {
 		tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
+		creator = tx.person()
 	}
 	state.Tokens.Put(o, &directory.Token{
 		ID: t.ID, Organization: tx.organizationID, Hash: t.Hash, Kind: t.Kind, Client: t.Client, Name: t.Name, Hint: t.Hint,
-		Created: tx.now, Expires: t.Expires,
+		Created: tx.now, Creator: creator, Expires: t.Expires,
 	})
 }
 

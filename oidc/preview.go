@@ -88,7 +88,7 @@ func canSignIn(
 		return false
 	}
 	user, ok := o.User(id)
-	if !ok || o.IsInvitationExpired(user, now) || o.IsLockedOut(user, now) {
+	if !ok || !o.CanAcceptInvitation(user, now) || o.IsLockedOut(user, now) {
 		return false
 	}
 	return local.CanSignIn(o, user) || slices.ContainsFunc(attempts, func(a simulatedSignIn) bool {

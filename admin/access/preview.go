@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 	"domicile/internal/message"
-	"domicile/service/ledger"
 	"domicile/service/paging"
 )
 
@@ -39,11 +39,20 @@ func (s *Service) previewChange(call api.Call, c *mappingChange, page api.Paging
 		}
 		opts.Source, opts.Number = directory.Source(min(source, 255)), directory.Number(number)
 	}
-	changed, err := s.applyToCopy(call, c)
+	view, err := s.applyToCopy(call, c)
 	if err != nil {
 		return api.AccessPreview{}, err
 	}
+	changed, _ := view.Organization(c.o.Record().ID)
 	out := toAPIPreview(c.o, changed.Rules(), Compare(c.o, changed, opts), opts.Now)
+	// Only people see the names, because an API key may preview mappings without the permission to list keys.
+	keys := FindStoppedKeys(c.view, view, c.o.Record().ID, opts.Now)
+	if len(keys) > 0 && call.Authority.AtLeast(api.Owner) && directory.ParseActor(call.Actor).Kind != directory.ActorKey {
+		out.WarningMessages = append(out.WarningMessages, message.New(StoppedKeysWarning, strings.Join(keys, ", ")))
+	}
+	for _, warning := range out.WarningMessages {
+		out.Warnings = append(out.Warnings, warning.String())
+	}
 	out.Collisions = findNameCollisions(c.o, c.change.Convert)
 	if c.change.KeepTeams {
 		out.Kept = collections.Count(collections.Filter(c.o.EffectiveGroupsStartingAt(""), c.o.Rules().HasAutoTeam))
@@ -51,16 +60,26 @@ func (s *Service) previewChange(call api.Call, c *mappingChange, page api.Paging
 	return out, nil
 }
 
-// applyToCopy returns the organization as it would be after the change.
-func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.Organization, error) {
+// applyToCopy returns the view as it would be after the change.
+func (s *Service) applyToCopy(call api.Call, c *mappingChange) (*state.View, error) {
 	if c.isNoop() {
-		return c.o, nil
+		return c.view, nil
 	}
-	view, err := s.Preview(c.view, call, c.change)
-	if err != nil {
-		return nil, err
+	return s.Preview(c.view, call, c.change)
+}
+
+// StoppedKeysWarning is the format of a warning that takes the result of FindStoppedKeys.
+const StoppedKeysWarning = "These API keys and setup links will stop working: %s. An owner can adopt the keys."
+
+// FindStoppedKeys returns the names of an organization's API keys and setup links that a change stops.
+func FindStoppedKeys(before, after *state.View, organization directory.OrganizationID, now directory.Time) (names []string) {
+	for _, key := range after.InactiveKeys(organization, now) {
+		if after.KeyStatus(key, now) > before.KeyStatus(key, now) {
+			names = append(names, key.Name)
+		}
 	}
-	return ledger.FindOrganization(view, call)
+	slices.Sort(names)
+	return names
 }
 
 // syncWindow is how long a sync is considered to be running after the identity provider's last change.
@@ -89,9 +108,6 @@ func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, no
 		Roles: collections.Map(d.Roles, func(r RoleDifference) api.RoleChange {
 			return api.RoleChange{Role: string(r.Role), Gain: r.Gain, Lose: r.Lose}
 		}),
-	}
-	for _, warning := range out.WarningMessages {
-		out.Warnings = append(out.Warnings, warning.String())
 	}
 	renderer := newAccessRenderer(o)
 	for i := range d.Page {

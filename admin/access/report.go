@@ -158,7 +158,8 @@ func (r *reporter) localAccountRows() (rows []accessreport.Row) {
 func (r *reporter) keyRows() (rows []accessreport.Row) {
 	for key := range r.view.KeysOf(r.o.Record().ID) {
 		row := accessreport.Row{
-			Kind: accessreport.KindAPIKey, ID: string(key.ID), Name: key.Name, Status: "active", GrantedBy: r.actorName(key.Actor),
+			Kind: accessreport.KindAPIKey, ID: string(key.ID), Name: key.Name, GrantedBy: r.actorName(key.Actor),
+			Status:      r.view.KeyStatus(key, r.now).String(),
 			Permissions: strings.Join(key.EffectivePermissions(), " "), LastSignIn: formatTime(max(key.LastUsed, key.Opened), accessreport.Never),
 			Since: formatTime(key.Created, accessreport.Unknown), Until: formatTime(key.Expires, ""),
 		}

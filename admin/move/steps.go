@@ -86,11 +86,8 @@ func (s *Service) giveConsent(ctx context.Context, call api.Call, in api.MoveCon
 		return api.MoveStatus{}, err
 	}
 	// Consent must come from an owner. The operator can also create API keys with owner permissions, so find out who
-	// originally created the caller's key.
-	origin := call.Actor
-	if key, ok := view.KeyByActor(directory.OrganizationID(call.Organization), call.Actor); ok {
-		origin = view.CreatorsOf(key)[0]
-	}
+	// holds the caller's key.
+	origin := view.PersonBehind(directory.OrganizationID(call.Organization), call.Actor)
 	if call.Authority != api.Owner || !strings.HasPrefix(origin, directory.ActorUserPrefix) {
 		return api.MoveStatus{}, directory.Errorf(directory.KindForbidden, "",
 			"the operator and the operator's API keys cannot consent to a move; ask an organization owner to consent, or use an API key created by an owner")

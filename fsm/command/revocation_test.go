@@ -26,7 +26,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindConfirmPhone, command.KindPutBrand, command.KindFreezeOrganization,
 	command.KindSendInvitation, command.KindPutSCIMID, command.KindPutLink, command.KindAddSignInGroups, command.KindOpenAgentGrant,
 	command.KindRestoreLoss,
-	command.KindCreateKey, command.KindOpenKey, command.KindNoteBackup,
+	command.KindCreateKey, command.KindOpenKey, command.KindAnnounceKeys, command.KindNoteBackup,
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,
 	command.KindNoteNodes, command.KindAllowNode, command.KindKeepNode, command.KindEndQuiet,
 	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,

@@ -237,7 +237,7 @@ func allSamples() []command.Payload {
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
 		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
-		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples)
+		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples, holderSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.
@@ -279,6 +279,8 @@ func sampleCommand(p command.Payload) command.Command {
 		command.KindNoteBackup, command.KindPutAPI, command.KindDeleteAPI, command.KindTouchProviders, command.KindDropProviders,
 		command.KindRecordRejections, command.KindRepairTime, command.KindNoteTimeJump:
 		c.Organization, c.Actor = "", "operator"
+	case command.KindAdoptKey:
+		c.Actor = "operator"
 	case command.KindReplaceUser, command.KindUpdateGroup:
 		c.Note = sampleNote()
 	case command.KindDeleteGroup:

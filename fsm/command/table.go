@@ -194,6 +194,9 @@ var table = [...]kindInfo{
 	KindMarkCredentialRetired: {"mark_credential_retired", levels.V0_42, neverRevokes, newPayload[MarkCredentialRetired]},
 	KindNoteCertificateSwitch: {"note_certificate_switch", levels.V0_42, neverRevokes, newPayload[NoteCertificateSwitch]},
 	KindRecordConnectionTest:  {"record_connection_test", levels.V0_42, neverRevokes, newPayload[RecordConnectionTest]},
+
+	KindAdoptKey:     {"adopt_key", levels.V0_43, alwaysRevokes, newPayload[AdoptKey]}, // it can replace the secret
+	KindAnnounceKeys: {"announce_keys", levels.V0_43, neverRevokes, newPayload[AnnounceKeys]},
 }
 
 // AllKinds returns all known kinds.

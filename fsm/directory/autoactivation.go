@@ -21,7 +21,7 @@ const (
 	ReviewPlan           ReviewReason = "plan"            // the organization's plan lacks a requested feature
 	ReviewOwners         ReviewReason = "owners"          // the request's author could sign in as an owner
 	ReviewUsers          ReviewReason = "users"           // the request's author could sign in as another existing user
-	ReviewRevoked        ReviewReason = "revoked"         // the author is a setup link or API key that is no longer valid
+	ReviewRevoked        ReviewReason = "revoked"         // the author is no longer an owner, or a link or key that no longer works
 	ReviewStarted        ReviewReason = "reviewed"        // the operator has returned or approved one of the requests
 
 	ReviewAssertionIssuer ReviewReason = "assertion_issuer" // no test shows that this issuer is the organization's

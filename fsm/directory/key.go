@@ -22,11 +22,29 @@ const (
 	// MaxKeyLifetime is the maximum lifetime of a key, five years.
 	MaxKeyLifetime Time = 5 * 366 * 24 * 3600 * 1_000_000
 
+	// KeyGracePeriod is how long an API key keeps working if its holder had already left at the upgrade to v0.43.
+	KeyGracePeriod = 30 * day
+
 	maxKeyPermissions   = 50
 	maxPermissionLength = 64
 	maxKeyOrganizations = 100
 	maxReturnURL        = 2048
 )
+
+// KeyStatus says whether the holder of an unexpired key still has access. The values are stored and must not be renumbered.
+type KeyStatus uint8
+
+const (
+	// KeyActive means that the key's holder is the operator or an active owner.
+	KeyActive KeyStatus = 0
+	// KeyStopping means that the key works until Key.GraceEnds, but creates no keys, links or owners.
+	KeyStopping KeyStatus = 1
+	// KeyStopped means that the key is refused until its holder is an active owner again, or until it is adopted.
+	KeyStopped KeyStatus = 2
+)
+
+// String returns the status as the API shows it.
+func (s KeyStatus) String() string { return [...]string{"active", "stopping", "stopped"}[s] }
 
 // Key is a credential that gives access to the API or the console without a user account. The ledger stores only a hash
 // of the secret.
@@ -41,6 +59,9 @@ type Key struct {
 	Opened   Time   // when the link was first opened; 0 for API keys and unopened links
 	LastUsed Time   // 0 if never used; may be out of date, because it is updated in batches
 	LastIP   string // IP address that the key was last used from
+
+	GraceEnds Time      // 0 unless the key has a KeyGracePeriod
+	Announced KeyStatus // the status that the owners were last told of
 }
 
 // KeyFields holds the fields that are set when a key is created.
@@ -56,8 +77,8 @@ type KeyFields struct {
 	Attributes    []string // user attributes that the key can read
 
 	// Creators lists the actors that directly or indirectly created the key. There can be several, because one key can
-	// create another. The list starts with a user or the operator, and ends with the key's direct creator. It is empty
-	// until the upgrade to v0.19.
+	// create another. The list starts with the key's holder, who is a user or the operator, and ends with its direct
+	// creator. An adoption replaces the holder. The list is empty until the upgrade to v0.19.
 	Creators []string
 	// SeparateOwners means that the owners:write permission must be granted explicitly. It is false for keys created
 	// before v0.19, for which people:write implies owners:write.

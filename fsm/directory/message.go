@@ -64,7 +64,12 @@ const (
 	MessageGoogleSync MessageKind = 21
 	// MessageHolds reports that held sign-ins are waiting for an owner.
 	MessageHolds MessageKind = 22
+	// MessageKeys reports that API keys or setup links have stopped or will stop. Detail is empty or DetailUpgrade.
+	MessageKeys MessageKind = 23
 )
+
+// DetailUpgrade is the Detail of the MessageKeys that the upgrade to v0.43 causes.
+const DetailUpgrade = "upgrade"
 
 // Detail values that a MessageConnection uses to report a change in the identity provider's signing algorithm.
 const (

@@ -24,6 +24,7 @@ type SCIMClient struct {
 	RedirectURIs []string // compared exactly; if empty, only the client credentials grant is available
 	Created      Time
 	Version      uint64
+	Creator      string // the person who was shown the newest secret; empty if it is older than v0.43
 
 	SecretExpires Time       // 0 if the secret never expires
 	Reminded      Time       // time of the last reminder about the expiry of either secret

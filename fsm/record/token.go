@@ -18,7 +18,10 @@ func Token(f wire.Fields, t *directory.Token) {
 	wire.Text(f, &t.Client)
 	wire.Int(f, &t.LastUsed)
 	wire.Text(f, &t.LastIP)
-	f.Later(levels.V0_42, func(f wire.Fields) { wire.Uint(f, &t.Days) })
+	f.Later(levels.V0_42, func(f wire.Fields) {
+		wire.Uint(f, &t.Days)
+		f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &t.Creator) })
+	})
 }
 
 func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
@@ -36,6 +39,7 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.Int(f, &scimclient.LastUsed)
 			wire.Uint(f, &scimclient.Days)
+			f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &scimclient.Creator) })
 		})
 	})
 }
@@ -56,6 +60,10 @@ func Key(f wire.Fields, k *directory.Key) {
 	wire.Int(f, &k.Opened)
 	wire.Int(f, &k.LastUsed)
 	wire.Text(f, &k.LastIP)
+	f.Later(levels.V0_43, func(f wire.Fields) {
+		wire.Int(f, &k.GraceEnds)
+		wire.Uint(f, &k.Announced)
+	})
 }
 
 // KeyFields reads or writes the fields that are set when a key is created.

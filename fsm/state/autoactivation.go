@@ -2,9 +2,9 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // MarkNeverConnected records that a new organization has never had a connection. Its first connection removes the mark.
@@ -46,7 +46,7 @@ func (t *tables) ReviewReason(o *Organization, request *directory.ConnectionRequ
 		return directory.ReviewPlan
 	case o.hasReviewedRequest():
 		return directory.ReviewStarted
-	case t.isRevokedKey(o, request.Author):
+	case t.hasLostAccess(o, request.Author):
 		return directory.ReviewRevoked
 	case o.isActiveOwner(request.Author, t.at):
 		return directory.ReviewNotNeeded
@@ -69,13 +69,13 @@ func (o *Organization) hasReviewedRequest() bool {
 	return false
 }
 
-// isRevokedKey reports whether an actor is a setup link or an API key that has been revoked. An expired key counts too,
-// because it cannot be told from a revoked key once its record has been deleted.
-func (t *tables) isRevokedKey(o *Organization, actor string) bool {
+// hasLostAccess reports whether an actor is a user who is no longer an active owner, or a key or setup link that no longer works.
+func (t *tables) hasLostAccess(o *Organization, actor string) bool {
 	if key, ok := t.KeyByActor(o.record.ID, actor); ok {
-		return key.Expired(t.at)
+		return key.Expired(t.at) || t.KeyStatus(key, t.at) != directory.KeyActive
 	}
-	return strings.HasPrefix(actor, directory.ActorKeyPrefix)
+	return directory.ParseActor(actor).Kind == directory.ActorKey ||
+		t.level >= levels.V0_43 && o.HasLostRole(actor, directory.RoleOwner, t.at)
 }
 
 // isActiveOwner reports whether an actor is an active user with the owner role.

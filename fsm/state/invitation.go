@@ -26,6 +26,11 @@ func (o *Organization) Invitation(user directory.ResourceID) (*directory.Invitat
 	return Invitations.get(o, &directory.Invitation{User: user})
 }
 
+// PendingInvitations iterates over the invitations that have not been accepted.
+func (o *Organization) PendingInvitations() iter.Seq[*directory.Invitation] {
+	return Invitations.all(o)
+}
+
 // UsersWithPendingInvitation iterates over the users who have a pending invitation and whose user name is one of the
 // given email addresses. The addresses must be case-folded.
 func (o *Organization) UsersWithPendingInvitation(addresses ...string) iter.Seq[*directory.User] {

@@ -115,7 +115,9 @@ func (t *tables) LatestOutboundMoveByReferenceID(id string) (*directory.Move, bo
 // RemoveMovedOrganization removes an organization that has moved to another cluster. It keeps the organization's API
 // keys and unpaused webhooks, so that its applications can learn the new location.
 func (s *State) RemoveMovedOrganization(o *Organization, move *directory.Move) {
-	keys := slices.Collect(s.KeysOf(o.record.ID))
+	keys := slices.DeleteFunc(slices.Collect(s.KeysOf(o.record.ID)), func(k *directory.Key) bool {
+		return s.KeyStatus(k, s.at) == directory.KeyStopped // Without its organization, it would work again.
+	})
 	webhooks := slices.Collect(s.WebhooksOf(o.record.ID))
 	s.DeleteOrganization(o)
 	s.DropErasures(o.record.ID)

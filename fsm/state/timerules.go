@@ -123,6 +123,7 @@ func limitRememberedResults(r *timeRepairer, _ writableStore) {
 }
 
 func repairKey(r *timeRepairer, k *directory.Key) bool {
+	isGraceShortened := limit(&k.GraceEnds, r.To+directory.KeyGracePeriod)
 	switch {
 	case max(k.Created, k.Opened) <= r.To:
 	case k.Kind == directory.KeyAPI:
@@ -130,7 +131,7 @@ func repairKey(r *timeRepairer, k *directory.Key) bool {
 	default: // A link is short-lived, and its real age is unknown.
 		r.clamp(&k.Expires)
 	}
-	return r.clamp(&k.Created, &k.Opened, &k.LastUsed)
+	return r.clamp(&k.Created, &k.Opened, &k.LastUsed) || isGraceShortened
 }
 
 func endEnrollmentLinks(r *timeRepairer, c *directory.Credentials) bool {

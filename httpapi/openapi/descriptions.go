@@ -76,6 +76,8 @@ var schemaDescriptions = map[string]string{
 	"Counts":                    "The size of an organization.",
 	"CreatedAPI":                "An API with its new secret. No other response includes the secret.",
 	"CreatedApplication":        "An application with its new client secret. No other response includes the secret.",
+	"KeyAdoption":               "Says whether an API key keeps its secret when it gets a new holder.",
+	"AdoptedKey":                "An API key with its new holder and, unless the old one was kept, its new secret.",
 	"CreatedKey":                "A new API key with its secret value. No other response includes the secret.",
 	"CreatedMachineClient":      "A new machine client with its secret. No other response includes the secret.",
 	"CreatedScimClient":         "A client with its new secret. No other response includes the secret.",

@@ -11,6 +11,7 @@ type KeyOperations struct {
 	CreateOrganizationKey          Operation[NewKey, CreatedKey]             `call:"POST /organizations/:id/keys" may:"owner keys:write" doc:"Create an API key that acts as an organization owner with limited permissions" is:"made"`
 	ListOrganizationKeys           Operation[None, Keys]                     `call:"GET /organizations/:id/keys" may:"owner keys:read" doc:"List an organization's API keys"`
 	RevokeOrganizationKey          Operation[KeyRevocation, None]            `call:"DELETE /organizations/:id/keys/:key" may:"owner keys:write" doc:"Revoke an organization's API key immediately" is:"refuses=404"`
+	AdoptOrganizationKey           Operation[KeyAdoption, AdoptedKey]        `call:"POST /organizations/:id/keys/:key/adopt" may:"owner keys:write" doc:"Take over an organization's API key from its holder" is:"refuses=403|404|409" more:"A key works only while its holder is an active owner or the operator. Only an owner who is signed in to the console, or the operator token, can adopt one; an API key cannot. The key keeps its ID, permissions and expiry. The keys that it has created keep their holder."`
 	ListOrganizationKeyDescendants Operation[None, KeyDescendants]           `call:"GET /organizations/:id/keys/:key/descendants" may:"owner keys:read" doc:"List the API keys and setup links that were created with an organization's API key" more:"Includes keys and links that were created indirectly through other keys. Also works for revoked keys."`
 	CreateSetupLink                Operation[NewSetupLink, CreatedSetupLink] `call:"POST /organizations/:id/setup-links" may:"owner keys:write" doc:"Create a setup link for an administrator who has no account" is:"made" more:"Anyone with the link can complete the listed steps for this organization, but cannot do anything else. The sign-in step allows creating, editing, checking and submitting connection requests. The domains step allows claiming and verifying domains. The directory-sync step allows requesting SCIM and creating SCIM tokens. An API key that creates the link also needs the write permission of each step: sign-in:write, domains:write or directory-sync:write. The organization's owners keep control of break-glass addresses and group mappings."`
 	ListSetupLinks                 Operation[None, SetupLinks]               `call:"GET /organizations/:id/setup-links" may:"owner keys:read" doc:"List an organization's setup links"`
@@ -42,7 +43,10 @@ type Key struct {
 	Organizations []string   `json:"organizations" label:"limited to" none:"all" doc:"The organizations that the key is limited to. Empty if the key is not limited to a list of organizations."`
 	Attributes    []string   `json:"attributes" none:"none" doc:"The user attributes that the key can read."`
 	Maker         string     `json:"created_by" label:"made by" doc:"The creator of the key, in the format used by the audit log."`
-	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. Such a key remains valid, so revoke it if you no longer need it."`
+	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. The field status says whether the key works."`
+	Holder        string     `json:"held_by" is:"optional" label:"held by" doc:"The user or the operator who answers for the key, in the format used by the audit log. This is whoever adopted the key, or else the person who created it, directly or through other keys."`
+	Status        string     `json:"status" is:"optional enum=active|stopping|stopped" constants:"KeyStatus" doc:"A key is stopped while its holder is not an active owner. It is stopping if its holder had already left at the upgrade to v0.43: it then works until stops_at, but creates no keys, links or owners."`
+	Stops         *time.Time `json:"stops_at,omitempty" doc:"When a stopping key stops, unless it is adopted."`
 	Created       time.Time  `json:"created_at" doc:"When the key was issued."`
 	Expires       time.Time  `json:"expires_at" doc:"When the key stops working."`
 	LastUsed      *time.Time `json:"last_used_at" none:"never" doc:"When the key was last used. Can lag by up to a minute. Null if the key has never been used."`
@@ -53,6 +57,18 @@ type Key struct {
 type CreatedKey struct {
 	Key
 	Secret Secret `json:"key" doc:"The API key, which is returned only once. Send it as a bearer token in the Authorization header."`
+}
+
+// KeyAdoption holds the options for adopting an API key.
+type KeyAdoption struct {
+	KeepSecret bool `json:"keep_secret" flag:"keep-secret" usage:"keep the old secret, which the former holder may still know" doc:"Whether the key keeps its secret, so that programs need no change. Anyone who knows the secret, including the former holder, can then use the key."`
+}
+
+// AdoptedKey is an API key after its adoption.
+type AdoptedKey struct {
+	Key
+	Secret   Secret   `json:"key,omitempty" doc:"The new secret, which is returned only once. Omitted if the old one was kept."`
+	Warnings []string `json:"warnings,omitempty" label:"warning" doc:"Set if the old secret was kept."`
 }
 
 // Keys is a list of API keys.

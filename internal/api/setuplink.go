@@ -19,6 +19,7 @@ type SetupLink struct {
 	ReturnURL   string     `json:"return_url,omitempty" label:"returns to" doc:"The page that the last step of the setup leads to, if any."`
 	Maker       string     `json:"created_by" label:"made by" doc:"The actor that created the link, in the same format as in the audit log."`
 	CreatorLeft bool       `json:"creator_left" label:"maker has left" doc:"Whether the link's creator has been deleted or is no longer an owner."`
+	Status      string     `json:"status" is:"optional enum=active|stopped" constants:"SetupLinkStatus" doc:"A link is stopped while the person who created it, directly or through API keys, is not an active owner."`
 	Created     time.Time  `json:"created_at" doc:"When the link was issued."`
 	Expires     time.Time  `json:"expires_at" doc:"When the link stops working."`
 	Opened      *time.Time `json:"opened_at" none:"not yet" doc:"When the link was first opened. Null if it has not been opened yet."`

@@ -17,15 +17,17 @@ type NewScimToken struct {
 
 // ScimToken describes a SCIM token, without its secret value.
 type ScimToken struct {
-	ID       string     `json:"id" doc:"The ID to pass to revokeScimToken. It is not a secret."`
-	Kind     string     `json:"kind" is:"enum=bearer|access|refresh" doc:"The value is bearer for a token that an administrator copies to the identity provider. Access and refresh tokens are issued to OAuth 2.0 clients."`
-	Client   string     `json:"client,omitempty" doc:"The OAuth 2.0 client that the token was issued to."`
-	Name     string     `json:"name" is:"length=200" doc:"A label that tells the organization's SCIM credentials apart in lists and logs."`
-	Hint     string     `json:"hint" label:"ends with" doc:"The last four characters of the token."`
-	Created  time.Time  `json:"created_at" doc:"When the token was issued."`
-	Expires  *time.Time `json:"expires_at" none:"never" doc:"When the token expires. Null if it never expires."`
-	LastUsed *time.Time `json:"last_used_at" none:"never" doc:"When the token was last used, or null if it has never been used. The value can be up to a minute out of date."`
-	LastIP   string     `json:"last_ip,omitempty" doc:"The IP address from which the token was last used."`
+	ID          string     `json:"id" doc:"The ID to pass to revokeScimToken. It is not a secret."`
+	Kind        string     `json:"kind" is:"enum=bearer|access|refresh" doc:"The value is bearer for a token that an administrator copies to the identity provider. Access and refresh tokens are issued to OAuth 2.0 clients."`
+	Client      string     `json:"client,omitempty" doc:"The OAuth 2.0 client that the token was issued to."`
+	Name        string     `json:"name" is:"length=200" doc:"A label that tells the organization's SCIM credentials apart in lists and logs."`
+	Hint        string     `json:"hint" label:"ends with" doc:"The last four characters of the token."`
+	Created     time.Time  `json:"created_at" doc:"When the token was issued."`
+	Creator     string     `json:"created_by,omitempty" label:"made by" doc:"The user or the operator who created a bearer token, directly or through an API key or setup link. Omitted for tokens from before v0.43."`
+	CreatorLeft bool       `json:"creator_left,omitempty" label:"maker has left" doc:"Whether that user is no longer an active owner. The token keeps working, so replace it."`
+	Expires     *time.Time `json:"expires_at" none:"never" doc:"When the token expires. Null if it never expires."`
+	LastUsed    *time.Time `json:"last_used_at" none:"never" doc:"When the token was last used, or null if it has never been used. The value can be up to a minute out of date."`
+	LastIP      string     `json:"last_ip,omitempty" doc:"The IP address from which the token was last used."`
 }
 
 // CreatedScimToken is a new SCIM token with its secret value. No other response includes the secret.

@@ -50,6 +50,7 @@ type Invitation struct {
 	Sent    time.Time  `json:"sent_at" label:"invited" doc:"When the user was last invited."`
 	Expires *time.Time `json:"expires_at" label:"invited until" doc:"The time at which the invitation expires and the user is removed. Null if the invitation never expires."`
 
+	Stopped   bool   `json:"stopped,omitempty" label:"invitation stopped" doc:"Whether the invitation cannot be accepted, because it is for an owner or administrator and its sender could no longer send it. Resend it to make it yours."`
 	URL       string `json:"url,omitempty" label:"invitation url" doc:"The page on which the user signs in to accept the invitation. The URL contains no secret: the user signs in with an emailed code, or through the identity provider if single sign-on is required."`
 	ReturnURL string `json:"return_url,omitempty" label:"returns to" doc:"The page to open after the user has accepted the invitation."`
 	NoEmail   bool   `json:"no_email,omitempty" label:"no email" doc:"Whether the invitation email was skipped."`

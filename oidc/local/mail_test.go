@@ -57,11 +57,12 @@ func TestEnrollmentEmail_describesInvitation(t *testing.T) {
 	h.MustApply(acme, &command.CreateUser{ID: "ada", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: ada, UserNameKey: ada, DisplayName: "Ada Byron", Emails: []string{ada}, Attributes: "{}",
 	}})
+	h.MustApply(acme, &command.ChangeGrants{Put: []command.Grant{{User: "ada", Role: directory.RoleOwner}}})
 	h.MustApply(acme, &command.PutTeam{ID: "t1", TeamFields: directory.TeamFields{Name: "Engines"}, NameKey: "engines"})
 	end := directory.Time(h.Now().Add(100 * time.Hour).UnixMicro())
 	for _, c := range []struct{ actor, name, subject, text string }{
 		{"user:ada", "Grace Hopper", "Ada Byron invited you to Acme", "Ada Byron (ada@acme.example) invited you to join Acme."},
-		{"user:gone", maliciousName, "You are invited to Acme", "You are invited to join Acme."},
+		{"token:unknown", maliciousName, "You are invited to Acme", "You are invited to join Acme."},
 		{"operator", "grace@partner.example", "You are invited to Acme", "You are invited to join Acme."},
 	} {
 		address := strings.ReplaceAll(c.actor, ":", ".") + "@partner.example"

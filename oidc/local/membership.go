@@ -11,7 +11,7 @@ import (
 // membership is the account of an active invited user in one organization.
 type membership struct {
 	account
-	expired   bool // the invitation has expired
+	expired   bool // the invitation has expired or stopped
 	lockedOut bool // the organization is suspended, and the user is not an owner
 	rank      int
 	created   directory.Time
@@ -35,7 +35,7 @@ func findMemberships(view *state.View, email string, now directory.Time) []membe
 		}
 		user, _ := o.User(acct.user)
 		m := membership{
-			account: acct, expired: o.IsInvitationExpired(user, now), lockedOut: o.IsLockedOut(user, now), created: user.Created,
+			account: acct, expired: !o.CanAcceptInvitation(user, now), lockedOut: o.IsLockedOut(user, now), created: user.Created,
 		}
 		switch {
 		case m.expired:
@@ -62,7 +62,7 @@ func findMemberships(view *state.View, email string, now directory.Time) []membe
 	return found
 }
 
-// withoutExpired returns the memberships whose invitation has not expired.
+// withoutExpired returns the memberships whose invitation has neither expired nor stopped.
 func withoutExpired(memberships []membership) []membership {
 	return slices.DeleteFunc(slices.Clone(memberships), func(m membership) bool { return m.expired })
 }

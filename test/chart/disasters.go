@@ -25,6 +25,7 @@ const (
 	recoverInPlace = stopRegion + `kubectl delete pvc/data-us-{1,2}
 		helm ` + upgrade + `restore.survivor=us-0 --wait --wait-for-jobs
 		helm ` + upgrade + `restore.survivor=,replicas=3 --wait
+		timeout 30 sh -c 'until domicile member list; do sleep 1; done' # The Service learns of ready pods after Helm does.
 		domicile quiet end --yes`
 
 	restoreMissingFile = "domicile backup now\n" + stopRegion + `kubectl delete pvc/data-us-{0,1,2}

@@ -23,6 +23,10 @@ type actor struct {
 	// organizations.
 	organization *organization
 
+	user     string  // ID of the signed-in user, or of the holder of a key or setup link; empty for the operator
+	key      string  // ID of the API key
+	openedAt *region // where the browser has opened a setup link; its cookie is valid nowhere else
+
 	mayChangeOwners bool // may create, change and remove owners
 	mayConsent      bool // may consent to a move
 }
@@ -45,7 +49,7 @@ func (o *organization) addCredential(c *credential) *credential {
 // credential if necessary, and returns nil if that fails.
 func (sc *stepContext) findOrCreateCredential(name string, create func(*stepContext) *credential) *actor {
 	for i := len(sc.credentials) - 1; i >= 0; i-- {
-		if c := sc.credentials[i]; c.name == name && sc.now.findResource(c.kind, c.id) != nil {
+		if c := sc.credentials[i]; c.name == name && sc.now.findResource(c.kind, c.id) != nil && sc.now.hasRole(c.user, "owner") {
 			return &c.actor
 		}
 	}
@@ -114,7 +118,7 @@ func (sc *stepContext) findSignedInActor(role string) *actor {
 	isOwner := role == "owner"
 	return &actor{
 		name: role + " " + sc.names[id], browser: sc.browsers[id], organization: sc.organization,
-		mayChangeOwners: isOwner, mayConsent: isOwner,
+		user: id, mayChangeOwners: isOwner, mayConsent: isOwner,
 	}
 }
 

@@ -168,7 +168,7 @@ func (t *transition) isRefusalTrue() bool {
 	case "foreign_user":
 		return has(isForeign)
 	case "inactive":
-		return hasLeaver || t.isKeptOutByGoogleSync()
+		return hasLeaver || t.isKeptOutByGoogleSync() || has(hasStoppedInvitation)
 	case "not_provisioned":
 		return (!isJustInTime && (!hasOwnUser || hasLeaver)) || t.wasDeclined(sent) || has(t.before.isBoundToOtherAccount(sent))
 	case "link_conflict":

@@ -41,6 +41,7 @@ type model struct {
 	overrides        map[membership]string // team roles that must stay overridden
 	endedOverrides   map[membership]bool   // overrides whose user has left the team
 	agentConnections map[string]string     // the connection through which each agent was connected
+	senders          map[string]actor      // who answers for each pending invitation, by the ID of the invited user
 	identityModel
 	holdModel
 	connectionModel
@@ -50,7 +51,7 @@ type model struct {
 func newModel() model {
 	return model{
 		names: map[string]string{}, leavers: map[string]*leaver{}, inactiveOwners: map[string]bool{},
-		revoked: map[string]bool{}, agentConnections: map[string]string{},
+		revoked: map[string]bool{}, agentConnections: map[string]string{}, senders: map[string]actor{},
 		secrets: map[string][]string{},
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
@@ -119,6 +120,8 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkLegacyValues() // It needs the former connections that checkProviders forgets.
 		t.checkProviders()
 		t.checkRevocations()
+		t.checkKeysAndLinks()
+		t.checkInvitations()
 		t.checkErasure()
 		t.checkAgents()
 		t.checkSignInGroups()

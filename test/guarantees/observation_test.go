@@ -64,7 +64,7 @@ var observedKinds = []struct {
 // volatileFields can change even if the resource itself does not.
 var volatileFields = []string{
 	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at",
-	"creator_left",
+	"creator_left", "status",
 	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at",
 	"verified_at", "group_problem", "idle_until",
 }

@@ -65,6 +65,7 @@ func (w *world) requireSuccess(r response) response {
 // An action is a request, together with the changes that the caller intends it to make.
 type action struct {
 	operation string
+	request   string // the method, path and body
 	target    *organization
 	actor     *actor
 	response  response
@@ -209,6 +210,7 @@ func (sc *stepContext) sendAndCheck(operation, description string, body any, sen
 	if body != nil {
 		description += " " + mustEncodeJSON(body)
 	}
+	a.request = description
 	line := len(sc.trace)
 	sc.trace = append(sc.trace, fmt.Sprintf("%s, %s: %.400s", sc.slug, a.actor.name, sc.replaceIDsWithNames(description)))
 	a.response = send()

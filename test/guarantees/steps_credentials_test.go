@@ -28,6 +28,7 @@ func (sc *stepContext) createKey(permissions string) *credential {
 	}
 	return sc.addCredential(&credential{"key", created.decodeJSON().id(), actor{
 		name: name, token: created.decodeJSON().getString("key"), mayConsent: sc.actor.mayConsent,
+		user: sc.actor.user, key: created.decodeJSON().id(),
 		mayChangeOwners: permissions == "teams:write" || strings.Contains(permissions, "owners:write"),
 	}})
 }
@@ -42,7 +43,22 @@ func (sc *stepContext) createSetupLink() *credential {
 	}
 	browser := oidctest.NewBrowser(sc.world)
 	sc.postForm(browser, strings.TrimPrefix(created.decodeJSON().getString("url"), sc.region.URL), url.Values{})
-	return sc.addCredential(&credential{"setup link", created.decodeJSON().id(), actor{name: "setup link", browser: browser}})
+	return sc.addCredential(&credential{"setup link", created.decodeJSON().id(), actor{
+		name: "setup link", browser: browser, user: sc.actor.user, openedAt: sc.region,
+	}})
+}
+
+// endOwnership blocks, deprovisions or demotes an owner.
+func (sc *stepContext) endOwnership(user object) {
+	switch s := sc.newSubstep().withActor(operator); {
+	case sc.randomBool(35):
+		s.next.blocks = user.id()
+		s.runOperation(do.BlockUser.Spec, nil, user.id())
+	case user["source"] == "scim" && sc.randomBool(60):
+		sc.deprovision(user)
+	default:
+		s.runOperation(do.TakeRole.Spec, nil, user.id(), "owner")
+	}
 }
 
 // credentialSteps lists the steps that create, replace and revoke secrets.
@@ -59,6 +75,26 @@ var credentialSteps = []stepKind{
 	}},
 	{2, func(sc *stepContext) {
 		sc.runOperationWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true"), nil, sc.pickResource("key").id())
+	}},
+	{3, func(sc *stepContext) {
+		sc.runOperation(do.AdoptOrganizationKey.Spec, object{"keep_secret": sc.randomBool(40)}, sc.pickResource("key").id())
+	}},
+	{4, func(sc *stepContext) { // An owner leaves, and takes along all that they hold.
+		owner := sc.findSignedInActor("owner")
+		if owner == nil || sc.deleted {
+			return
+		}
+		by := owner
+		if key := sc.newSubstep().withActor(owner).createKey("keys:write people:write owners:write sign-in:write domains:write directory-sync:write"); key != nil && sc.randomBool(50) {
+			by = &key.actor
+		}
+		sc.newSubstep().withActor(by).createKey("people:write")
+		sc.newSubstep().withActor(by).createSetupLink()
+		invited, s := pick(sc, sc.employees()...), sc.newSubstep().withActor(by)
+		s.next.about = invited
+		s.runOperation(do.InviteUser.Spec, object{"email": invited.email(), "role": pick(sc, "owner", "administrator")})
+		sc.endOwnership(sc.now.findResource("user", owner.user))
+		sc.newSubstep().signIn(invited)
 	}},
 	{1, func(sc *stepContext) {
 		if link := sc.createSetupLink(); link != nil && sc.randomBool(60) {

@@ -12,7 +12,7 @@ func newKeyCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedKey]{
 		target: t, columns: "NAME name, ENDS WITH hint, RIGHTS rights, LIMITED TO organizations, MADE BY created_by, MAKER LEFT creator_left, " +
-			"LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
+			"STATUS status, LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
 	}
 	descendants := resource[api.KeyDescendant]{
 		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",
@@ -24,9 +24,41 @@ func newKeyCommand() *cobra.Command {
 		newListCommand(res, "list", do.ListKeys, "List API keys and the console's browser sessions", "domicile key list --of acme"),
 		newListCommand(descendants, "descendants", do.ListKeyDescendants,
 			"List the API keys and setup links created directly or indirectly by an API key"),
-		newKeyRevokeCommand(descendants))
+		newKeyAdoptCommand(t), newKeyRevokeCommand(descendants))
 	cmd.PersistentFlags().StringVar(&t.owner, "of", "",
 		"organization that the API key belongs to; the key acts as an owner there (default: the region)")
+	return cmd
+}
+
+func newKeyAdoptCommand(t *target) *cobra.Command {
+	res := resource[api.AdoptedKey]{target: t, firstRows: "key"}
+	o := api.Do.AdoptOrganizationKey.Spec
+	cmd := newOperationCommand("adopt", o, "Take over an organization's API key from its holder, and print its new secret",
+		func(cmd *cobra.Command, args []string, in any) error {
+			if t.owner == "" {
+				return UsageErrorf("name the key's organization with --of; the region's keys are always the operator's")
+			}
+			return res.runAndPrint(cmd, o, []string{t.owner, args[0]}, in)
+		}, "domicile key adopt KEY-ID --of acme")
+	cmd.Use, cmd.Args = "adopt KEY-ID", ValidateArgs(cobra.ExactArgs(1)) // Like the other commands for keys, it takes --of.
+	return cmd
+}
+
+// withStoppedKeys makes a command that can remove an owner name the organization's stopped API keys afterward.
+func withStoppedKeys(t *target, cmd *cobra.Command) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := run(cmd, args); err != nil {
+			return err
+		}
+		keys, _ := callOperation(t, cmd, api.Do.ListOrganizationKeys, args[:1], nil) // The caller may not be allowed to read them.
+		for _, key := range keys.Keys {
+			if key.Status == "stopped" {
+				cmd.PrintErrf("The API key %q has stopped. To keep it, run: domicile key adopt %s --of %s\n", key.Name, sanitize(key.ID), sanitize(args[0]))
+			}
+		}
+		return nil
+	}
 	return cmd
 }
 
@@ -68,7 +100,7 @@ func newSetupLinkCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedSetupLink]{
 		target:    t,
-		columns:   "FOR name, STEPS steps, MADE BY created_by, OPENED opened_at, EXPIRES expires_at, ID id",
+		columns:   "FOR name, STEPS steps, MADE BY created_by, STATUS status, OPENED opened_at, EXPIRES expires_at, ID id",
 		emptyText: "No setup links.",
 		firstRows: "url",
 	}

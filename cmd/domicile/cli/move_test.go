@@ -44,13 +44,15 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 func (s *shell) consentToMove(region string) string {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "get", "acme")
+	var holder api.User
+	s.runJSON(&holder, "user", "invite", "acme", "olga@acme.example", "--role", "owner")
 	secret, hash := seal.MintToken("dom_us_key_")
 	create := &command.CreateKey{ID: directory.KeyID(seal.NewID()), Hash: hash, KeyFields: directory.KeyFields{
 		Name: "Owner", Rights: []string{"organizations:write"},
 		Expires: directory.Time(s.ledger.Now().Add(time.Hour).UnixMicro()),
 	}}
 	if _, err := s.ledger.Propose(s.t.Context(), command.Command{
-		Organization: directory.OrganizationID(acme.ID), Actor: "user:owner", Payload: create,
+		Organization: directory.OrganizationID(acme.ID), Actor: "user:" + holder.ID, Payload: create,
 	}); err != nil {
 		s.t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ func newTokenCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedScimToken]{
 		target: t, columns: "NAME name, ENDS WITH hint, CREATED created_at, EXPIRES expires_at, LAST USED last_used_at, FROM last_ip, ID id", emptyText: "No SCIM tokens.", firstRows: "token, scim base",
+		omitRows: func(*api.CreatedScimToken) []string { return []string{"made by", "maker has left"} },
 	}
 	return newCommandGroup("token", "Manage an organization's SCIM bearer tokens", t,
 		withDefaultName(newShowCommand(res, "create", do.CreateScimToken,

@@ -30,13 +30,15 @@ func newUserCommand() *cobra.Command {
 		newShowCommand(res, "update", do.UpdateUser, "",
 			"domicile user update acme ann@acme.example --name 'Ann Lee' --email ann.lee@acme.example"),
 		newShowCommand(res, "reinvite", do.SendInvitation, ""),
-		newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s.", "domicile user delete acme ada@acme.example"),
-		newShowCommand(res, "block", do.BlockUser, "Block a user, whatever the identity provider says", "domicile user block acme ada@acme.example"),
+		withStoppedKeys(t, newActionCommand(t, "delete", do.DeleteUser, "", "Deleted user %s.", "domicile user delete acme ada@acme.example")),
+		withStoppedKeys(t, newShowCommand(res, "block", do.BlockUser, "Block a user, whatever the identity provider says",
+			"domicile user block acme ada@acme.example")),
 		newShowCommand(res, "unblock", do.UnblockUser, ""),
 		newAllowTakeoverCommand(t), newUserConvertCommand(t), newUserRenameCommand(t),
 		newListCommand(deleted, "deleted", do.ListDeletedUsers, "List deleted users that can still be restored"),
 		newShowCommand(res, "restore", do.RestoreUser, ""), newActionCommand(t, "erase", do.EraseUser, "", "Erased user %s."),
-		newAssignRoleCommand(t), newRevokeRoleCommand(t), newUserExportCommand(t), newUserAttributesCommand(t),
+		withStoppedKeys(t, newAssignRoleCommand(t)), withStoppedKeys(t, newRevokeRoleCommand(t)),
+		newUserExportCommand(t), newUserAttributesCommand(t),
 		newSetReferenceIDCommand(t, "user", "ada@acme.example"))
 }
 

@@ -3,7 +3,6 @@ package console_test
 import (
 	"net/http"
 	"net/url"
-	"strings"
 	"testing"
 
 	"domicile/test/product/regiontest"
@@ -38,21 +37,21 @@ func TestRevokeKey_revokesChildKeysOnlyIfRequested(t *testing.T) {
 	env.WantProblem(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/keys", Token: child}, http.StatusUnauthorized, "")
 }
 
-func TestConsole_offersToRevokeChildKeys(t *testing.T) {
+func TestConsole_preselectsChildKeysForRevocation(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f := env.NewOrgFixture("acme")
-	for button, want := range map[string]int{"revoke-only": http.StatusOK, "revoke-all": http.StatusUnauthorized} {
+	for isDeclined, want := range map[bool]int{true: http.StatusOK, false: http.StatusUnauthorized} {
 		id, child := createParentAndChildKeys(f)
-		// Even with sure=true, the server must list the key's child keys before revoking it.
-		page := f.SubmitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}, "sure": {"true"}})
-		if !strings.Contains(page.Body, "First") || !strings.Contains(page.Body, "Offspring") ||
-			!strings.Contains(page.Body, `value="`+button+`"`) {
-			t.Fatalf("unexpected confirmation page:\n%s", page.Body)
+		page := f.SubmitAsOwner("/keys", url.Values{"do": {"revoke"}, "id": {id}, "name": {"First"}})
+		regiontest.WantTexts(t, page.Body, "First", "Offspring")
+		form := regiontest.DefaultFormValues(t, page, "revoke")
+		if isDeclined {
+			form.Del("cascade")
 		}
-		f.SubmitAsOwner("/keys", url.Values{"do": {button}, "id": {id}, "sure": {"true"}})
+		f.SubmitAsOwner("/keys", form)
 		env.WantProblem(regiontest.AdminRequest{Method: "DELETE", Path: f.Path + "/keys/" + id}, http.StatusNotFound, "")
 		if got := env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/keys", Token: child}); got.Status != want {
-			t.Errorf("after %s the second key gets %d, want %d", button, got.Status, want)
+			t.Errorf("declined: %t; the second key gets %d, want %d", isDeclined, got.Status, want)
 		}
 	}
 }

@@ -40,6 +40,7 @@ var kindNames = [...]string{
 	directory.MessageSCIMRotation:      "scim_rotation",
 	directory.MessageGoogleSync:        "google_sync",
 	directory.MessageHolds:             "holds",
+	directory.MessageKeys:              "keys",
 }
 
 // kindDomainLost is the name used in metrics and logs for messages about a domain that has lost its verification. The
@@ -110,6 +111,15 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	var emails []mail.Message
 	owners, to := findOwnerEmails(o, m.At), slices.Clone(n.to(c, org, m))
 	otherAdvice := contactOwnerAdvice
+	if m.Kind == directory.MessageKeys {
+		keys := c.listInactiveKeys(view, m)
+		if len(keys) == 0 {
+			return nil // The keys were adopted or revoked before the email could be sent.
+		}
+		if facts = append(facts, keys...); len(owners) == 0 {
+			to = append(to, c.operators...) // The leaver was the last owner.
+		}
+	}
 	if m.Kind == directory.MessageGoogleSync {
 		owners, to = c.findGoogleRecipients(o, m)
 		facts, otherAdvice = append(facts, c.collectGoogleFacts(o, m)...), noOwnerLeftAdvice

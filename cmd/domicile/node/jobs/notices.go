@@ -44,6 +44,7 @@ var (
 	webhookPage       = pageLink{"/console/{slug}/webhooks/{subject}", "View responses"}
 	movePage          = pageLink{"/console/{slug}/move", "Review the move"}
 	holdsPage         = pageLink{"/console/{slug}/held-sign-ins", "View held sign-ins"}
+	keysPage          = pageLink{"/console/{slug}/keys", "View API keys"}
 	reviewsPage       = pageLink{"/region/reviews", "View pending reviews"}
 	emergencyPage     = pageLink{"/login/emergency", "Sign in with a break-glass account"}
 )
@@ -411,6 +412,18 @@ var notices = [...]notice{
 		summary: "We could not tell which user in {organization} some accounts belong to. An owner must decide.",
 		advice:  "Compare each account with its possible users in the console, and say whether they are the same person.",
 		guide:   "docs/customers/held-sign-ins.md",
+	}, {
+		kind: directory.MessageKeys, detail: directory.DetailUpgrade, to: ownerAndOperatorRecipients, page: keysPage,
+		subject: "API keys of {organization} need a new holder",
+		summary: "From now on, an API key or setup link works only while the person who created it is an active owner. Those below belong to people who are not.",
+		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest.",
+		guide:   "docs/customers/api-keys.md#adopt-a-key",
+	}, {
+		kind: directory.MessageKeys, to: ownerRecipients, page: keysPage,
+		subject: "API keys or setup links of {organization} have stopped",
+		summary: "The keys and links below belong to someone who is no longer an active owner of {organization}. Programs that use them are refused.",
+		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest.",
+		guide:   "docs/customers/api-keys.md#adopt-a-key",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: previousEmailRecipients,
 		subject: "Your email address at {organization} was changed",

@@ -89,6 +89,7 @@ func New(deps Deps) *Scheduler {
 		{deps.Mailer != nil, job{"failure mails", jobPollInterval, deps.skipIfQuiet(failures.run), nil}},
 		{true, job{"secret reminders", time.Hour, reminderJob{deps}.run, nil}},
 		{true, job{"hold reminders", 10 * time.Minute, holdReminderJob{deps}.run, nil}},
+		{true, job{"stopped keys", time.Minute, stoppedKeyJob{deps}.run, nil}},
 		{true, job{"ends", jobPollInterval, expirySweeper{deps}.run, nil}},
 		{deps.Webhooks != nil, deps.newWorkerJob("webhooks", deps.Webhooks)},
 		{deps.GoogleSync != nil, deps.newWorkerJob("google sync", deps.GoogleSync)},

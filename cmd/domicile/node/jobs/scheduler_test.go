@@ -29,7 +29,7 @@ func TestScheduler_runsJobsIndependently(t *testing.T) {
 		Metrics: NewMetrics(prometheus.NewRegistry()),
 	})
 	for _, d := range c.jobs {
-		if !slices.Contains([]string{"errands", "secret reminders", "hold reminders", "ends"}, d.name) {
+		if !slices.Contains([]string{"errands", "secret reminders", "hold reminders", "stopped keys", "ends"}, d.name) {
 			t.Errorf("job %q is scheduled although its dependencies are missing", d.name)
 		}
 	}

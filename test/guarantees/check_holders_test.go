@@ -1,0 +1,95 @@
+package guarantees
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// hasRole reports whether a user is active and has one of the roles. The empty ID stands for the operator, who has them all.
+func (o *observation) hasRole(id string, roles ...string) bool {
+	user := o.findResource("user", id)
+	return id == "" || user.getBool("active") && slices.Contains(roles, user.getString("role"))
+}
+
+// checkKeysAndLinks uses every API key and setup link, which must work exactly while its holder is an active owner.
+func (t *transition) checkKeysAndLinks() {
+	for _, c := range t.credentials {
+		listed := t.after.findResource(c.kind, c.id)
+		if listed == nil || c.kind == "token" || t.organization != t.target {
+			continue
+		}
+		switch {
+		case t.action.operation == do.AdoptOrganizationKey.ID && t.response.isSuccess() && t.response.decodeJSON().id() == c.id:
+			t.recordAdoption(c)
+		case t.deletedWithoutCopy && c.kind == "key": // The backup may be older than an adoption.
+			c.user = strings.TrimPrefix(strings.TrimPrefix(listed.getString("held_by"), "user:"), "operator")
+			c.mayConsent = c.user != ""
+		}
+		switch works, want := t.isAccepted(&c.actor), t.after.hasRole(c.user, "owner"); {
+		case works && !want:
+			t.fail(leavers, "a "+c.kind+" works although its holder is not an active owner", "%s of %s", c.name, t.names[c.user])
+		case !works && want && (c.browser == nil || c.openedAt == t.region):
+			t.fail(availability, "a "+c.kind+" is refused although its holder has access", "%s of %s", c.name, t.names[c.user])
+		}
+	}
+}
+
+func (t *transition) isAccepted(by *actor) bool {
+	return t.send(t.region, by, http.MethodGet, operationPath(do.GetOrganization.Spec, t.id), nil).status != http.StatusUnauthorized
+}
+
+func (t *transition) recordAdoption(c *credential) {
+	if t.actor.key != "" {
+		t.fail(leavers, "an API key has adopted a key", "%s", t.actor.name)
+	}
+	if secret := t.response.decodeJSON().getString("key"); secret != "" {
+		if t.isAccepted(&c.actor) {
+			t.fail(revocations, "an adopted key still has its old secret", "%s", c.name)
+		}
+		c.token = secret
+	}
+	c.user, c.mayConsent = t.actor.user, t.actor.mayConsent
+}
+
+func hasStoppedInvitation(user object) bool { return user.getObject("invitation").getBool("stopped") }
+
+// checkInvitations checks that an invitation as owner or administrator can be accepted exactly while its sender could send it.
+func (t *transition) checkInvitations() {
+	if t.signIn != nil && hasStoppedInvitation(t.before.findResource("user", t.signIn.user)) {
+		t.fail(leavers, "a stopped invitation was accepted", "%s", t.names[t.signIn.user])
+	}
+	if t.deletedWithoutCopy {
+		clear(t.senders) // The backup may be older than a resending.
+	}
+	for _, user := range t.after.resources["user"] {
+		if user["invitation"] == nil {
+			delete(t.senders, user.id())
+			continue
+		}
+		if t.hasVouchedFor(user) {
+			t.senders[user.id()] = *t.actor
+		}
+		sender, isKnown := t.senders[user.id()]
+		role := user.getString("role")
+		canSend := t.after.hasRole(sender.user, "owner", role) && !t.revoked[sender.key] &&
+			(!t.after.organizationRecord().getBool("suspended") || t.after.hasRole(sender.user, "owner"))
+		if want := !canSend && (role == "owner" || role == "administrator"); isKnown && want != hasStoppedInvitation(user) {
+			t.fail(leavers, "an invitation does not follow its sender's access", "%s from %s", mustEncodeJSON(user), sender.name)
+		}
+	}
+}
+
+// hasVouchedFor reports whether the action has sent a user's invitation, changed its address or given the user a leading role.
+func (t *transition) hasVouchedFor(user object) bool {
+	old, isNamed := t.before.findResource("user", user.id()), t.response.isSuccess() && strings.Contains(t.request, user.id())
+	switch t.action.operation {
+	case do.InviteUser.ID:
+		return old == nil
+	case do.SendInvitation.ID:
+		return isNamed
+	case do.GiveRole.ID:
+		return isNamed && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
+	}
+	return old != nil && primaryEmail(old) != primaryEmail(user)
+}
