@@ -293,6 +293,7 @@ func describeLink(
 		return out, directory.Errorf(directory.KindConflict, "user",
 			"directory sync manages this user for another account, so this account could not sign in")
 	}
+	out.SignsIn = out.SignsIn && after.CanAcceptInvitation(user, next.Timestamp())
 	out.Renamed, out.Deleted = describeRelease(c.Release)
 	ended := slices.Collect(before.LinksOf(c.User))
 	for _, subject := range append([]string{c.Subject}, c.Retires...) {
@@ -324,6 +325,7 @@ func describeGoogleAnswer(
 	if user, ok := after.User(a.User); ok {
 		connection, _ := after.Connection(hold.Connection)
 		out.User, out.UserName, out.SignsIn = string(user.ID), user.UserName, match.Decide(next, connection, id).Refusal == 0
+		out.SignsIn = out.SignsIn && after.CanAcceptInvitation(user, next.Timestamp())
 	}
 	for _, user := range slices.Compact(slices.Sorted(slices.Values(append([]directory.ResourceID{a.User}, hold.Candidates...)))) {
 		for link := range before.LinksOf(user) {

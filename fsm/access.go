@@ -40,9 +40,8 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 		changed = tx.addGrant(o, grant) || changed
 	}
 	for _, grant := range g.Put {
-		// Whoever gives a role answers for it, or a leaver could pass one on through somebody else's invitation.
 		if grant.Team == "" && grant.Role.Rank() >= directory.RoleAdministrator.Rank() {
-			changed = tx.adoptInvitation(o, grant.User) || changed
+			changed = tx.vouchForInvitation(o, grant.User) || changed
 		}
 	}
 	tx.dropStaleRoleOverrides(o, drop)

@@ -111,6 +111,12 @@ func (tx *txn) adoptInvitation(o *state.Organization, user directory.ResourceID)
 	return next != *invitation
 }
 
+// vouchForInvitation is adoptInvitation for a change of the user's role or address, through which a leaver could otherwise use
+// somebody else's invitation. The operator's changes do not count, because a restore makes them as a side effect.
+func (tx *txn) vouchForInvitation(o *state.Organization, user directory.ResourceID) bool {
+	return tx.person() != directory.ActorOperator && tx.adoptInvitation(o, user)
+}
+
 // disownInvitations stops the invitations as owner or administrator that one of the organization's keys has sent.
 func (tx *txn) disownInvitations(key *directory.Key) {
 	o, ok := tx.state.Organization(key.Organization)
@@ -130,8 +136,8 @@ func (tx *txn) disownInvitations(key *directory.Key) {
 // recordInvitationSenders completes the invitations from before v0.43. Whoever has given the user their role counts as the sender.
 func (tx *txn) recordInvitationSenders(o *state.Organization) {
 	for _, invitation := range slices.Collect(o.PendingInvitations()) {
-		user, ok := o.User(invitation.User)
-		if !ok || invitation.Sender != "" {
+		user := o.UserIncludingDeleted(invitation.User)
+		if user == nil || invitation.Sender != "" {
 			continue
 		}
 		next, role := *invitation, o.DeriveAccess(user, tx.now).Role

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"time"
 
 	"domicile/fsm/command"
@@ -26,7 +27,7 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 	}
 	client := &directory.SCIMClient{
 		ID: s.ID, Organization: tx.organizationID, Name: s.Name, SecretHash: s.SecretHash, RedirectURIs: s.RedirectURIs,
-		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq, Creator: tx.person(),
+		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq, Creator: cmp.Or(s.Creator, tx.person()),
 	}
 	for _, secret := range client.Secrets() {
 		o.ForgetRetiredCredential(secret.Hash)

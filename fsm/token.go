@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -111,7 +112,7 @@ func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 	creator := ""
 	if t.Kind == directory.TokenBearer {
 		tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
-		creator = tx.person()
+		creator = cmp.Or(t.Creator, tx.person())
 	}
 	state.Tokens.Put(o, &directory.Token{
 		ID: t.ID, Organization: tx.organizationID, Hash: t.Hash, Kind: t.Kind, Client: t.Client, Name: t.Name, Hint: t.Hint,

@@ -20,7 +20,7 @@ func (p *planner) restoreCredentials() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
 				ID: old.ID, Name: old.Name, RedirectURIs: old.RedirectURIs,
-				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous,
+				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous, Creator: old.Creator,
 			}
 			s := newClientStep(changeRestore, old, create).requireOptIn(reasonClientSecrets)
 			s.remark = reasonClientSecrets
@@ -36,7 +36,7 @@ func (p *planner) restoreCredentials() {
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
 		if _, exists := p.now.Token(old.ID); !exists && !old.Expired(at) {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
-				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind,
+				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Creator: old.Creator,
 			}}}
 			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reason))
 		}

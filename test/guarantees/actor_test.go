@@ -23,9 +23,8 @@ type actor struct {
 	// organizations.
 	organization *organization
 
-	user     string  // ID of the signed-in user, or of the holder of a key or setup link; empty for the operator
-	key      string  // ID of the API key
-	openedAt *region // where the browser has opened a setup link; its cookie is valid nowhere else
+	user string // ID of the signed-in user, or of the holder of a key or setup link; empty for the operator
+	key  string // ID of the API key
 
 	mayChangeOwners bool // may create, change and remove owners
 	mayConsent      bool // may consent to a move
@@ -35,7 +34,9 @@ var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayCh
 
 // credential is a SCIM token, an API key or a setup link.
 type credential struct {
-	kind, id string
+	kind, id  string
+	isAdopted bool
+	path      string // where a setup link is opened
 	actor
 }
 

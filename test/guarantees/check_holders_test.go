@@ -22,14 +22,16 @@ func (t *transition) checkKeysAndLinks() {
 		switch {
 		case t.action.operation == do.AdoptOrganizationKey.ID && t.response.isSuccess() && t.response.decodeJSON().id() == c.id:
 			t.recordAdoption(c)
-		case t.deletedWithoutCopy && c.kind == "key": // The backup may be older than an adoption.
-			c.user = strings.TrimPrefix(strings.TrimPrefix(listed.getString("held_by"), "user:"), "operator")
-			c.mayConsent = c.user != ""
+		case c.isAdopted && (t.deletedWithoutCopy || t.before.findResource(c.kind, c.id) == nil):
+			c.id = "" // A backup has brought the key back, perhaps with its holder and secret from before the adoption.
+			continue
 		}
-		switch works, want := t.isAccepted(&c.actor), t.after.hasRole(c.user, "owner"); {
+		// A link's cookie lasts only hours, so the link itself is opened too.
+		works := t.isAccepted(&c.actor) || c.path != "" && t.send(t.region, new(actor), http.MethodGet, c.path, nil).status < 400
+		switch want := t.after.hasRole(c.user, "owner"); {
 		case works && !want:
 			t.fail(leavers, "a "+c.kind+" works although its holder is not an active owner", "%s of %s", c.name, t.names[c.user])
-		case !works && want && (c.browser == nil || c.openedAt == t.region):
+		case !works && want:
 			t.fail(availability, "a "+c.kind+" is refused although its holder has access", "%s of %s", c.name, t.names[c.user])
 		}
 	}
@@ -49,10 +51,10 @@ func (t *transition) recordAdoption(c *credential) {
 		}
 		c.token = secret
 	}
-	c.user, c.mayConsent = t.actor.user, t.actor.mayConsent
+	c.user, c.mayConsent, c.isAdopted = t.actor.user, t.actor.mayConsent, true
 }
 
-func hasStoppedInvitation(user object) bool { return user.getObject("invitation").getBool("stopped") }
+func hasStoppedInvitation(user object) bool { return user.getBool("invitation_stopped") }
 
 // checkInvitations checks that an invitation as owner or administrator can be accepted exactly while its sender could send it.
 func (t *transition) checkInvitations() {
@@ -72,9 +74,17 @@ func (t *transition) checkInvitations() {
 		}
 		sender, isKnown := t.senders[user.id()]
 		role := user.getString("role")
-		canSend := t.after.hasRole(sender.user, "owner", role) && !t.revoked[sender.key] &&
-			(!t.after.organizationRecord().getBool("suspended") || t.after.hasRole(sender.user, "owner"))
-		if want := !canSend && (role == "owner" || role == "administrator"); isKnown && want != hasStoppedInvitation(user) {
+		if !isKnown {
+			continue
+		}
+		if sender.key != "" && t.before.findResource("key", sender.key) != nil && t.after.findResource("key", sender.key) == nil &&
+			slices.Contains([]string{do.RevokeOrganizationKey.ID, do.RecoverOrganization.ID}, t.action.operation) {
+			sender.user = "a revoked key"
+			t.senders[user.id()] = sender
+		}
+		canSend := t.after.hasRole(sender.user, "owner") ||
+			t.after.hasRole(sender.user, role) && !t.after.organizationRecord().getBool("suspended")
+		if want := !canSend && (role == "owner" || role == "administrator"); want != hasStoppedInvitation(user) {
 			t.fail(leavers, "an invitation does not follow its sender's access", "%s from %s", mustEncodeJSON(user), sender.name)
 		}
 	}
@@ -89,7 +99,7 @@ func (t *transition) hasVouchedFor(user object) bool {
 	case do.SendInvitation.ID:
 		return isNamed
 	case do.GiveRole.ID:
-		return isNamed && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
+		return isNamed && t.actor.user != "" && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
 	}
-	return old != nil && primaryEmail(old) != primaryEmail(user)
+	return old != nil && t.actor.user != "" && primaryEmail(old) != primaryEmail(user)
 }

@@ -64,7 +64,7 @@ var observedKinds = []struct {
 // volatileFields can change even if the resource itself does not.
 var volatileFields = []string{
 	"created_at", "updated_at", "version", "actor", "meta", "last_used_at", "last_ip", "last_seen_at", "opened_at",
-	"creator_left", "status",
+	"creator_left", "status", "invitation_stopped",
 	"cursor", "deliveries", "algorithm", "algorithm_offered", "newest_secret_refused", "claimed_at", "checked_at",
 	"verified_at", "group_problem", "idle_until",
 }
@@ -113,7 +113,9 @@ func (w *world) observe(o *organization) *observation {
 		w.observeGoogleSync(o, seen)
 	}
 	for _, user := range seen.resources["user"] {
-		delete(user.getObject("invitation"), "url") // The URL depends on the region and on the organization's sign-in policy.
+		delete(user.getObject("invitation"), "url")                                  // The URL depends on the region and on the organization's sign-in policy.
+		user["invitation_stopped"] = user.getObject("invitation").getBool("stopped") // It follows from another user, so it is no fact.
+		delete(user.getObject("invitation"), "stopped")
 		teams, attributes := map[string]any{}, map[string]any{}
 		access := w.runAsOperator(o.region, do.GetUserAccess.Spec, nil, o.id, user.id())
 		seen.access[user.id()] = access.body

@@ -14,8 +14,8 @@ func (sc *stepContext) createToken() *credential {
 		return nil
 	}
 	return sc.addCredential(&credential{
-		"token", created.decodeJSON().id(),
-		actor{name: "IdP", token: created.decodeJSON().getString("token"), mayChangeOwners: true},
+		kind: "token", id: created.decodeJSON().id(),
+		actor: actor{name: "IdP", token: created.decodeJSON().getString("token"), mayChangeOwners: true},
 	})
 }
 
@@ -26,7 +26,7 @@ func (sc *stepContext) createKey(permissions string) *credential {
 	if !created.isSuccess() {
 		return nil
 	}
-	return sc.addCredential(&credential{"key", created.decodeJSON().id(), actor{
+	return sc.addCredential(&credential{kind: "key", id: created.decodeJSON().id(), actor: actor{
 		name: name, token: created.decodeJSON().getString("key"), mayConsent: sc.actor.mayConsent,
 		user: sc.actor.user, key: created.decodeJSON().id(),
 		mayChangeOwners: permissions == "teams:write" || strings.Contains(permissions, "owners:write"),
@@ -41,10 +41,10 @@ func (sc *stepContext) createSetupLink() *credential {
 	if !created.isSuccess() {
 		return nil
 	}
-	browser := oidctest.NewBrowser(sc.world)
-	sc.postForm(browser, strings.TrimPrefix(created.decodeJSON().getString("url"), sc.region.URL), url.Values{})
-	return sc.addCredential(&credential{"setup link", created.decodeJSON().id(), actor{
-		name: "setup link", browser: browser, user: sc.actor.user, openedAt: sc.region,
+	browser, path := oidctest.NewBrowser(sc.world), strings.TrimPrefix(created.decodeJSON().getString("url"), sc.region.URL)
+	sc.postForm(browser, path, url.Values{})
+	return sc.addCredential(&credential{kind: "setup link", id: created.decodeJSON().id(), path: path, actor: actor{
+		name: "setup link", browser: browser, user: sc.actor.user,
 	}})
 }
 

@@ -184,11 +184,11 @@ func (o *organization) mayNotLink(user object, sent *assertion) bool {
 // expectSignInAs signs a person in after an answer. If their account sends what the owner has seen, it must get the owner's choice.
 func (sc *stepContext) expectSignInAs(answered object, p *person, seen *assertion) {
 	user := sc.now.findResource("user", answered.getString("user"))
-	if answered.getBool("signs_in") != isActive(user) {
+	if answered.getBool("signs_in") != (isActive(user) && !hasStoppedInvitation(user)) {
 		sc.fail(previews, "an answer is wrong about the next sign-in", "%v: %s", answered, sc.describe(user))
 	}
 	attempt := sc.newSubstep().signInWithBrowser(oidctest.NewBrowser(sc.world), p, nil)
-	if !isActive(user) || !seen.isSameAs(attempt.sent) || attempt.clientRejected || attempt.reason() == "suspended" {
+	if !answered.getBool("signs_in") || !seen.isSameAs(attempt.sent) || attempt.clientRejected || attempt.reason() == "suspended" {
 		return
 	}
 	if sc.succeeded["sign-in after an answer"]++; attempt.user != user.id() {
