@@ -24,6 +24,10 @@ const (
 	maxCredentialLength = 400
 )
 
+// ErrKeyStopped is the error for a key or link whose holder is not an active owner. Only somebody who has its secret gets it.
+var ErrKeyStopped = directory.Errorf(directory.KindUnauthenticated, "",
+	"the API key or link has stopped, because it belongs to someone who is no longer an active owner; ask one of the organization's owners")
+
 func (s *Service) linkURL(secret string) api.Secret {
 	return api.Secret(s.deps.Region.Origin() + EnterPath + secret)
 }
@@ -119,8 +123,7 @@ func (s *Service) findKeyByHash(ctx context.Context, hash directory.Hash) (*dire
 		case !ok || key.Expired(now):
 			refusal = invalidKeyError()
 		case view.KeyStatus(key, now) == directory.KeyStopped:
-			refusal = directory.Errorf(directory.KindUnauthenticated, "",
-				"the API key or link has stopped, because it belongs to someone who is no longer an active owner; ask one of the organization's owners")
+			refusal = ErrKeyStopped
 		default:
 			return key, nil
 		}

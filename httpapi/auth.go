@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"mime"
 	"net/http"
 
@@ -88,7 +89,7 @@ func (srv *server) authenticateToken(c *gin.Context, token string) (api.Caller, 
 		return api.Caller{Actor: directory.ActorOperator, Authority: api.Operator}, nil
 	}
 	caller, err := srv.Console.AuthenticateKey(c.Request.Context(), token, c.ClientIP())
-	if directory.KindOf(err) == directory.KindUnauthenticated {
+	if directory.KindOf(err) == directory.KindUnauthenticated && !errors.Is(err, admin.ErrKeyStopped) {
 		err = directory.Errorf(directory.KindUnauthenticated, "",
 			"the token is not a valid operator token or API key for region %s", srv.Region.ID)
 	}

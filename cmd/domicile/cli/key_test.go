@@ -92,3 +92,24 @@ func TestConsoleCommand(t *testing.T) {
 		t.Errorf("printed %q", link)
 	}
 }
+
+func TestKeyAdopt_revivesTheKeyThatABlockNames(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	var acme api.Organization
+	s.runJSON(&acme, "org", "create", "acme", "--root-email", "root@acme.example")
+	id, secret := s.createOwnersKey()
+	_, stderr, _ := s.runRaw("", "user", "block", "acme", "olga@acme.example", "--url", s.url, "--token-file", s.tokenFile)
+	if !strings.Contains(stderr, "domicile key adopt "+id+" --of acme") {
+		t.Errorf("the block does not name the key: %s", stderr)
+	}
+	holder := *s
+	holder.tokenFile = writeFile(t, "old", secret)
+	holder.assertError(1, "no longer an active owner", "org", "get", acme.ID)
+	s.assertError(2, "--of", "key", "adopt", id)
+	var adopted api.AdoptedKey
+	s.runJSON(&adopted, "key", "adopt", id, "--of", "acme")
+	holder.assertError(1, "not a valid", "org", "get", acme.ID)
+	holder.tokenFile = writeFile(t, "new", string(adopted.Secret))
+	holder.run("org", "get", acme.ID)
+}

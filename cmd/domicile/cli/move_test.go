@@ -40,8 +40,8 @@ func newOtherCluster(t *testing.T, region int, changes ...func(*services.Parts))
 	return s
 }
 
-// consentToMove gives consent to move the acme organization, using an owner's API key. It returns the organization ID.
-func (s *shell) consentToMove(region string) string {
+// createOwnersKey creates an API key of acme that the owner olga@acme.example holds.
+func (s *shell) createOwnersKey() (id, key string) {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "get", "acme")
 	var holder api.User
@@ -56,8 +56,16 @@ func (s *shell) consentToMove(region string) string {
 	}); err != nil {
 		s.t.Fatal(err)
 	}
+	return string(create.ID), secret.Reveal()
+}
+
+// consentToMove gives consent to move the acme organization, using an owner's API key. It returns the organization ID.
+func (s *shell) consentToMove(region string) string {
+	var acme api.Organization
+	s.runJSON(&acme, "org", "get", "acme")
+	_, key := s.createOwnersKey()
 	owner := *s
-	owner.tokenFile = writeFile(s.t, "key", secret.Reveal())
+	owner.tokenFile = writeFile(s.t, "key", key)
 	owner.run("move", "consent", acme.ID, "--to", region)
 	return acme.ID
 }

@@ -143,6 +143,14 @@ func TestHolder_confirmationsNameTheKeysThatStop(t *testing.T) {
 	}
 }
 
+func TestHolder_mappingPreviewNamesTheKeysThatStop(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
+	h.Propose(&command.PutAccess{Settings: directory.AccessSettings{Auto: directory.AccessRules{DefaultRole: directory.RoleOwner}}})
+	h.asOperator("DELETE", h.ann+"/roles/owner", "")
+	h.wantKey(h.key, http.StatusOK)
+	regiontest.WantTexts(t, h.asOperator("POST", "/access/preview", `{"mode":"auto"}`).Body, "will stop working: Payroll.")
+}
+
 func TestAdoption_givesTheKeyANewHolderAndSecret(t *testing.T) {
 	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
 	child := h.withKey(h.key, http.StatusCreated, "POST", "/keys", `{"name":"Child","rights":["people:write"]}`)["key"].(string)
