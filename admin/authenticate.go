@@ -43,7 +43,9 @@ func (s *Service) AuthenticateKey(ctx context.Context, secret, ip string) (api.C
 		return api.Caller{}, invalidKeyError()
 	}
 	s.recordKeyUse(key, ip)
-	return newKeyCaller(key), nil
+	caller := newKeyCaller(key)
+	caller.IsStopping = key.GraceEnds != 0
+	return caller, nil
 }
 
 // AuthenticateCookie authenticates a session cookie and returns the caller. A browser receives this cookie when it opens a

@@ -20,21 +20,23 @@ import (
 func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.SCIMClient) api.ScimClient {
 	tokens := slices.Collect(o.TokensOf(directory.TokenAccess, scimclient.ID))
 	tokens = slices.AppendSeq(tokens, o.TokensOf(directory.TokenRefresh, scimclient.ID))
+	now := directory.Time(s.deps.Now().UnixMicro())
 	out := api.ScimClient{
 		ID:            string(scimclient.ID),
 		Name:          scimclient.Name,
 		RedirectURIs:  scimclient.RedirectURIs,
 		Created:       scimclient.Created.UTC(),
 		Creator:       scimclient.Creator,
-		CreatorLeft:   o.HasLostRole(scimclient.Creator, directory.RoleOwner, directory.Time(s.deps.Now().UnixMicro())),
+		CreatorLeft:   o.HasLostRole(scimclient.Creator, directory.RoleOwner, now),
 		Tokens:        collections.Map(tokens, toAPISCIMToken),
 		AuthorizeURL:  s.deps.Region.URL + "/oauth/authorize",
 		TokenURL:      s.deps.Region.URL + "/oauth/token",
 		SecretExpires: scimclient.SecretExpires.UTCOrNil(),
-		Rotating:      scimclient.Previous.IsValid(directory.Time(s.deps.Now().UnixMicro())),
+		Rotating:      scimclient.Previous.IsValid(now),
 	}
 	if out.Rotating {
 		out.PreviousSecretExpires = scimclient.Previous.Expires.UTCOrNil()
+		out.CreatorLeft = out.CreatorLeft || o.HasLostRole(scimclient.PreviousCreator, directory.RoleOwner, now)
 	}
 	return out
 }

@@ -31,6 +31,24 @@ func (l *attentionList) checkKeys() error {
 	return cmp.Or(keysErr, linksErr)
 }
 
+// checkInvitations adds the invitations that cannot be accepted until somebody resends them.
+func (l *attentionList) checkInvitations() error {
+	for _, role := range []string{"owner", "administrator"} {
+		invited, err := runOp(l.req, api.Do.ListUsers, api.UserQuery{Source: "invited", Role: role, Pending: new(true), Paging: api.Paging{PageSize: 200}})
+		if err != nil {
+			return err
+		}
+		for _, user := range invited.Users {
+			if user.Invitation.Stopped {
+				l.add(warning, "docs/customers/when-people-change.md#ann-leaves",
+					"The invitation of %s has stopped, because its sender may no longer give this role.", user.UserName).
+					link("Review the invitation", l.req.URL("/people/"+user.ID))
+			}
+		}
+	}
+	return nil
+}
+
 // addLeaversCredential asks to replace a SCIM credential that a leaver has seen. It keeps working, because directory sync is what
 // removes leavers.
 func (l *attentionList) addLeaversCredential(id, name, creator string) {

@@ -82,7 +82,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
 		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
-		{api.Do.GetReplacement, l.checkReplacement}, {api.Do.ListOrganizationKeys, l.checkKeys},
+		{api.Do.GetReplacement, l.checkReplacement}, {api.Do.ListOrganizationKeys, l.checkKeys}, {api.Do.ListUsers, l.checkInvitations},
 	} {
 		if check.requires.Allows(req.Caller) {
 			err = cmp.Or(err, check.run())

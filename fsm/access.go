@@ -40,8 +40,9 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 		changed = tx.addGrant(o, grant) || changed
 	}
 	for _, grant := range g.Put {
-		if grant.Team == "" && grant.Role.Rank() >= directory.RoleAdministrator.Rank() {
-			changed = tx.vouchForInvitation(o, grant.User) || changed
+		// Whoever gives a role answers for it, or a leaver could pass one on through somebody else's invitation.
+		if !g.KeepSenders && grant.Team == "" && grant.Role.Rank() >= directory.RoleAdministrator.Rank() {
+			changed = tx.adoptInvitation(o, grant.User) || changed
 		}
 	}
 	tx.dropStaleRoleOverrides(o, drop)

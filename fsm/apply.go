@@ -285,7 +285,11 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	if refusal := tx.checkGoogleRun(c); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if c.ProtectOwners || tx.isLeaversKey() {
+	isLeaversKey := tx.isLeaversKey()
+	if isLeaversKey && tx.createsWayIn(c.Payload) {
+		return command.Result{}, leaversKeyError()
+	}
+	if c.ProtectOwners || isLeaversKey {
 		apply = withOwnerProtection(apply)
 	}
 	result, refusal := apply(tx, c.Payload)

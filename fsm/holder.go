@@ -26,6 +26,23 @@ func (tx *txn) isLeaversKey() bool {
 	return ok && tx.state.KeyStatus(key, tx.now) != directory.KeyActive
 }
 
+// createsWayIn reports whether a command would give its actor access that outlasts the actor's own.
+func (tx *txn) createsWayIn(p command.Payload) bool {
+	switch p := p.(type) {
+	case *command.CreateKey, *command.CreateToken, *command.CreateSCIMClient, *command.RotateSCIMSecret, *command.CreateMachineClient:
+		return true
+	case *command.UpdateOrganization:
+		o, ok := tx.state.Organization(tx.organizationID)
+		return ok && slices.ContainsFunc(p.BreakGlass, func(address string) bool { return !slices.Contains(o.Record().BreakGlass, address) })
+	}
+	return false
+}
+
+func leaversKeyError() *directory.Error {
+	return directory.Errorf(directory.KindForbidden, "",
+		"this API key belongs to someone who is no longer an active owner, so it cannot create credentials, links or owners until it is adopted")
+}
+
 func adoptKey(tx *txn, o *state.Organization, a *command.AdoptKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, a.ID)
 	_, hashTaken := tx.state.KeyByHash(a.Hash)
@@ -45,11 +62,7 @@ func adoptKey(tx *txn, o *state.Organization, a *command.AdoptKey) (command.Resu
 	}
 	next := *key
 	next.GraceEnds, next.Announced = 0, directory.KeyActive
-	// The keys in between stay, so that a cascade from them still finds this one.
-	next.Creators = slices.DeleteFunc(tx.state.CreatorsOf(key), func(actor string) bool {
-		return directory.ParseActor(actor).Kind != directory.ActorKey
-	})
-	next.Creators = slices.Insert(next.Creators, 0, tx.actor)
+	next.Creators = []string{tx.actor} // Revoking the keys that created it must not take it along.
 	detail := "secret kept"
 	if a.Hash != (directory.Hash{}) {
 		next.Hash, next.Hint, detail = a.Hash, a.Hint, "new secret"
@@ -109,12 +122,6 @@ func (tx *txn) adoptInvitation(o *state.Organization, user directory.ResourceID)
 	next.Actor, next.Sender = tx.actor, tx.person()
 	state.Invitations.Put(o, &next)
 	return next != *invitation
-}
-
-// vouchForInvitation is adoptInvitation for a change of the user's role or address, through which a leaver could otherwise use
-// somebody else's invitation. The operator's changes do not count, because a restore makes them as a side effect.
-func (tx *txn) vouchForInvitation(o *state.Organization, user directory.ResourceID) bool {
-	return tx.person() != directory.ActorOperator && tx.adoptInvitation(o, user)
 }
 
 // disownInvitations stops the invitations as owner or administrator that one of the organization's keys has sent.

@@ -29,12 +29,9 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	// If an API key is revoked while one of its requests is in flight, that request must not be able to create another
 	// key.
 	if strings.HasPrefix(tx.actor, directory.ActorKeyPrefix) && tx.state.Level() >= levels.V0_19 {
-		switch _, exists := tx.state.KeyByActor(key.Organization, tx.actor); {
-		case !exists:
+		if _, exists := tx.state.KeyByActor(key.Organization, tx.actor); !exists {
 			return command.Result{}, directory.Errorf(directory.KindUnauthenticated, "",
 				"the API key used for this request has been revoked")
-		case tx.isLeaversKey():
-			return command.Result{}, leaversKeyError()
 		}
 	}
 	_, idTaken := tx.state.Key(key.Organization, key.ID)
@@ -63,11 +60,6 @@ func createKey(tx *txn, k *command.CreateKey) (command.Result, *directory.Error)
 	state.Keys.Put(tx.state, key)
 	tx.audit("key.created", string(k.ID), key.Name, auditDiff(tx, nil, key, apiKeyAuditValues)...)
 	return tx.resultForChange(tx.now), nil
-}
-
-func leaversKeyError() *directory.Error {
-	return directory.Errorf(directory.KindForbidden, "",
-		"this API key belongs to someone who is no longer an active owner, so it cannot create keys, links or owners until it is adopted")
 }
 
 func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.Error) {

@@ -145,6 +145,9 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		if next.Source == directory.SourceSCIM {
 			tx.dropConvertedGrants(o, &next)
 		}
+		if o.IsInvitationStopped(user, tx.now) {
+			tx.removeGrant(o, &directory.Grant{User: user.Number}) // Nobody vouches for the role, as in supersedeUser.
+		}
 		tx.state.DropInvitation(o, user.ID)
 		preventProviderTakeover(o, user.ID)
 		tx.releaseFormerNames(o, user)

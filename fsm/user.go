@@ -187,7 +187,9 @@ func changeUserEmail(tx *txn, o *state.Organization, u *command.MoveUser) (comma
 		resent := *invitation
 		resent.Sent = tx.now
 		state.Invitations.Put(o, &resent)
-		tx.vouchForInvitation(o, u.ID)
+		if !u.KeepSender {
+			tx.adoptInvitation(o, u.ID)
+		}
 	} else if old.Email() != "" {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageUserEmailChanged, Subject: old.Email()})
 	}

@@ -63,6 +63,6 @@ func (srv *server) renderLinkError(c *gin.Context, err error) error {
 	}
 	return srv.render(c, http.StatusNotFound, ui.Message{
 		Frame: srv.frame("Link expired"), Tone: ui.ToneTrouble, Heading: "This link is no longer valid",
-		Text: "It was already used, has expired, or was revoked.", Advice: "Ask the sender for a new one.",
+		Text: "It was already used, has expired, or was revoked, or its creator no longer has access.", Advice: "Ask the sender for a new one.",
 	})
 }

@@ -85,9 +85,17 @@ func grantExceeds(a, b *directory.Grant) bool {
 }
 
 func (p *planner) putGrant(change string, user *directory.User, grant *directory.Grant, widens bool) {
-	s := newGrantStep(change, p.then, user, grant, &command.ChangeGrants{Put: []command.Grant{toCommandGrant(user, grant)}})
+	s := newGrantStep(change, p.then, user, grant, &command.ChangeGrants{
+		Put: []command.Grant{toCommandGrant(user, grant)}, KeepSenders: p.hasSender(user),
+	})
 	s.WidensAccess = widens
 	p.applyStep(s)
+}
+
+// hasSender reports whether somebody answers for a user's pending invitation. That is never so below the level of v0.43.
+func (p *planner) hasSender(user *directory.User) bool {
+	invitation, pending := p.now.Invitation(user.ID)
+	return pending && invitation.Sender != ""
 }
 
 func toCommandGrant(user *directory.User, g *directory.Grant) command.Grant {

@@ -85,6 +85,7 @@ func (p *planner) restoreInvitedUser(old, current *directory.User) {
 	case old.UserNameKey != current.UserNameKey && len(old.Emails) == 1:
 		move := &command.MoveUser{
 			ID: old.ID, ExpectVersion: current.Version, UserFields: command.UserFieldsOf(old).WithActive(isActive),
+			KeepSender: p.hasSender(current),
 		}
 		p.applyStep(newUserStep(changeRevert, old, move).requireOptIn(reasonAddressChanged))
 	case old.Source != directory.SourceInvited:

@@ -60,6 +60,8 @@ func (d *DeleteTeam) fields(f wire.Fields) { wire.Text(f, &d.ID) }
 type ChangeGrants struct {
 	Drop []Grant
 	Put  []Grant
+	// KeepSenders keeps the actor from becoming the sender of the users' invitations. A restore sets it, because it vouches for nobody.
+	KeepSenders bool
 }
 
 // Grant is a directory.Grant that identifies its user by ID.
@@ -75,6 +77,7 @@ func (*ChangeGrants) Kind() Kind { return KindChangeGrants }
 func (g *ChangeGrants) fields(f wire.Fields) {
 	wire.List(f, &g.Drop, grantFields)
 	wire.List(f, &g.Put, grantFields)
+	f.Later(levels.V0_43, func(f wire.Fields) { f.Bool(&g.KeepSenders) })
 }
 
 func grantFields(f wire.Fields, g *Grant) {

@@ -37,7 +37,7 @@ type KeyStatus uint8
 const (
 	// KeyActive means that the key's holder is the operator or an active owner.
 	KeyActive KeyStatus = 0
-	// KeyStopping means that the key works until Key.GraceEnds, but creates no keys, links or owners.
+	// KeyStopping means that the key works until Key.GraceEnds, but creates no credentials, links or owners.
 	KeyStopping KeyStatus = 1
 	// KeyStopped means that the key is refused until its holder is an active owner again, or until it is adopted.
 	KeyStopped KeyStatus = 2
@@ -78,7 +78,7 @@ type KeyFields struct {
 
 	// Creators lists the actors that directly or indirectly created the key. There can be several, because one key can
 	// create another. The list starts with the key's holder, who is a user or the operator, and ends with its direct
-	// creator. An adoption replaces the holder. The list is empty until the upgrade to v0.19.
+	// creator. An adoption leaves only the adopter. The list is empty until the upgrade to v0.19.
 	Creators []string
 	// SeparateOwners means that the owners:write permission must be granted explicitly. It is false for keys created
 	// before v0.19, for which people:write implies owners:write.

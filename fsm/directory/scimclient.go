@@ -26,9 +26,10 @@ type SCIMClient struct {
 	Version      uint64
 	Creator      string // the person who was shown the newest secret; empty if it is older than v0.43
 
-	SecretExpires Time       // 0 if the secret never expires
-	Reminded      Time       // time of the last reminder about the expiry of either secret
-	Previous      SCIMSecret // the secret that a rotation in progress replaces
+	SecretExpires   Time       // 0 if the secret never expires
+	Reminded        Time       // time of the last reminder about the expiry of either secret
+	Previous        SCIMSecret // the secret that a rotation in progress replaces
+	PreviousCreator string     // the person who was shown that secret
 
 	LastUsed Time   // the last SCIM request with one of its access tokens; it outlives them
 	Days     uint32 // see SyncContact.Days
@@ -71,6 +72,9 @@ func (scimclient *SCIMClient) WithSecret(secret SCIMSecret, now Time) *SCIMClien
 		if old.IsValid(now) {
 			next.Previous = old
 		}
+	}
+	if next.Previous == scimclient.Secret() {
+		next.PreviousCreator = scimclient.Creator
 	}
 	return &next
 }

@@ -39,7 +39,10 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 		f.Later(levels.V0_42, func(f wire.Fields) {
 			wire.Int(f, &scimclient.LastUsed)
 			wire.Uint(f, &scimclient.Days)
-			f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &scimclient.Creator) })
+			f.Later(levels.V0_43, func(f wire.Fields) {
+				wire.Text(f, &scimclient.Creator)
+				wire.Text(f, &scimclient.PreviousCreator)
+			})
 		})
 	})
 }

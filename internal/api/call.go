@@ -47,6 +47,7 @@ type Caller struct {
 	Organizations []string // organizations that a region-wide API key is limited to; empty means all
 	Attributes    []string // user attributes that an API key or webhook receives
 	ViaSetupLink  bool     // true if the caller has no account and was authenticated by a setup link
+	IsStopping    bool     // true for an API key whose holder has left, and that works only for a grace period
 	ReturnURL     string   // optional URL to redirect to after a setup link's steps are complete
 }
 
@@ -88,7 +89,7 @@ func (c *Caller) HasScope(scope string) bool {
 // CanChangeOwners reports whether the caller may create, change and remove owners. It always returns true for a zero
 // Authority, which represents either the region itself or a user changing their own record.
 func (c *Caller) CanChangeOwners() bool {
-	return c.Authority == 0 || c.Can(Permission{Owner, "owners:write"})
+	return c.Authority == 0 || !c.IsStopping && c.Can(Permission{Owner, "owners:write"})
 }
 
 // Call holds the caller and the path parameters of an operation.

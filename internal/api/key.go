@@ -45,7 +45,7 @@ type Key struct {
 	Maker         string     `json:"created_by" label:"made by" doc:"The creator of the key, in the format used by the audit log."`
 	CreatorLeft   bool       `json:"creator_left" label:"maker has left" doc:"Whether the key's creator has been deleted or is no longer an owner. The field status says whether the key works."`
 	Holder        string     `json:"held_by" is:"optional" label:"held by" doc:"The user or the operator who answers for the key, in the format used by the audit log. This is whoever adopted the key, or else the person who created it, directly or through other keys."`
-	Status        string     `json:"status" is:"optional enum=active|stopping|stopped" constants:"KeyStatus" doc:"A key is stopped while its holder is not an active owner. It is stopping if its holder had already left at the upgrade to v0.43: it then works until stops_at, but creates no keys, links or owners."`
+	Status        string     `json:"status" is:"optional enum=active|stopping|stopped" constants:"KeyStatus" doc:"A key is stopped while its holder is not an active owner. It is stopping if its holder had already left at the upgrade to v0.43: it then works until stops_at, but creates no credentials, links or owners."`
 	Stops         *time.Time `json:"stops_at,omitempty" doc:"When a stopping key stops, unless it is adopted."`
 	Created       time.Time  `json:"created_at" doc:"When the key was issued."`
 	Expires       time.Time  `json:"expires_at" doc:"When the key stops working."`

@@ -99,7 +99,7 @@ func (t *transition) hasVouchedFor(user object) bool {
 	case do.SendInvitation.ID:
 		return isNamed
 	case do.GiveRole.ID:
-		return isNamed && t.actor.user != "" && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
+		return isNamed && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
 	}
-	return old != nil && t.actor.user != "" && primaryEmail(old) != primaryEmail(user)
+	return old != nil && t.action.operation != do.RecoverOrganization.ID && primaryEmail(old) != primaryEmail(user)
 }

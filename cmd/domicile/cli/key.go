@@ -12,7 +12,7 @@ func newKeyCommand() *cobra.Command {
 	t, do := new(target), api.Do
 	res := resource[api.CreatedKey]{
 		target: t, columns: "NAME name, ENDS WITH hint, RIGHTS rights, LIMITED TO organizations, MADE BY created_by, MAKER LEFT creator_left, " +
-			"STATUS status, LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
+			"HELD BY held_by, STATUS status, LAST USED last_used_at, EXPIRES expires_at, ID id", emptyText: "No API keys.", firstRows: "key",
 	}
 	descendants := resource[api.KeyDescendant]{
 		target: t, columns: "NAME name, KIND kind, ORGANIZATION organization, MADE BY created_by, EXPIRES expires_at, ID id",

@@ -99,9 +99,8 @@ func TestKeyAdopt_revivesTheKeyThatABlockNames(t *testing.T) {
 	var acme api.Organization
 	s.runJSON(&acme, "org", "create", "acme", "--root-email", "root@acme.example")
 	id, secret := s.createOwnersKey()
-	_, stderr, _ := s.runRaw("", "user", "block", "acme", "olga@acme.example", "--url", s.url, "--token-file", s.tokenFile)
-	if !strings.Contains(stderr, "domicile key adopt "+id+" --of acme") {
-		t.Errorf("the block does not name the key: %s", stderr)
+	if out := s.run("user", "block", "acme", "olga@acme.example"); !strings.Contains(out, "domicile key adopt "+id+" --of acme") {
+		t.Errorf("the block does not name the key: %s", out)
 	}
 	holder := *s
 	holder.tokenFile = writeFile(t, "old", secret)

@@ -25,7 +25,7 @@ type holderEnv struct {
 	keyID, key string
 }
 
-const payrollKey = `{"name":"Payroll","rights":["people:write","teams:write","keys:write","directory-sync:write"]}`
+const payrollKey = `{"name":"Payroll","rights":["people:write","teams:write","keys:write","directory-sync:write","organizations:write"]}`
 
 func newHolderEnv(t *testing.T, env *regiontest.AdminEnv) *holderEnv {
 	h := &holderEnv{OrgFixture: env.NewOrgFixture("acme"), t: t}
@@ -114,7 +114,8 @@ func TestHolder_keysLinksAndInvitationsWorkOnlyWhileTheyAreAnOwner(t *testing.T)
 				h.wantAcceptable(member, true)
 				h.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: "/scim/v2/" + string(h.ID) + "/Users", Token: "Bearer " + token})
 				overview := h.OpenPage("").Body
-				for _, text := range []string{"“Payroll” has stopped", "“Child” has stopped", "The setup link", "The SCIM credential “Okta”"} {
+				for _, text := range []string{"“Payroll” has stopped", "“Child” has stopped", "invitation of ann@home.example",
+					"The setup link", "The SCIM credential “Okta”"} {
 					if strings.Contains(overview, text) == works {
 						t.Errorf("works: %t, but the overview disagrees about %s", works, text)
 					}
@@ -237,11 +238,52 @@ func TestInvitation_stopsWhenItsKeyIsRevoked(t *testing.T) {
 func TestInvitation_thatHasStoppedPassesNoRoleToSCIM(t *testing.T) {
 	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
 	h.asAnn("/users", `{"email":"bob@acme.example","role":"owner"}`)
+	converted := h.asAnn("/users", `{"email":"cy@acme.example","role":"owner"}`)["id"].(string)
 	h.asOperator("POST", h.ann+"/block", "")
-	id := h.ProvisionUser("bob@acme.example")
-	if access := regiontest.FetchJSON[api.UserAccess](h.Env,
-		regiontest.AdminRequest{Method: "GET", Path: h.Path + "/users/" + id + "/access"}); access.Role != "member" {
-		t.Errorf("the new user is %s", access.Role)
+	h.Propose(&command.ConvertUsers{IDs: []directory.ResourceID{directory.ResourceID(converted)}, To: directory.SourceSCIM})
+	for _, id := range []string{converted, h.ProvisionUser("bob@acme.example")} {
+		if access := regiontest.FetchJSON[api.UserAccess](h.Env,
+			regiontest.AdminRequest{Method: "GET", Path: h.Path + "/users/" + id + "/access"}); access.Role != "member" {
+			t.Errorf("user %s is %s", id, access.Role)
+		}
+	}
+}
+
+func TestInvitation_isNotRevivedByARestore(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
+	h.Env.EnableBackups()
+	invited := h.asAnn("/users", `{"email":"ann@home.example","role":"owner"}`)
+	role := "/users/" + invited["id"].(string) + "/roles/owner"
+	h.asOperator("POST", h.ann+"/block", "")
+	backup := regiontest.ParseBackupName(t, h.Env.Do(regiontest.AdminRequest{Method: "POST", Path: "/api/v1/backups"}))
+	h.asOperator("DELETE", role, "")
+	h.asOperator("POST", "/recovery", `{"backup":"`+backup+`"}`)
+	h.wantAcceptable(invited, false)
+	h.asOperator("PUT", role, `{}`)
+	h.wantAcceptable(invited, true)
+}
+
+func TestAdoption_takesTheKeyOutOfItsCreatorsCascade(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
+	child := h.withKey(h.key, http.StatusCreated, "POST", "/keys", `{"name":"Child","rights":["people:write"]}`)
+	h.asOperator("POST", "/keys/"+child["id"].(string)+"/adopt", `{"keep_secret":true}`)
+	h.asOperator("DELETE", "/keys/"+h.keyID+"?cascade=true", "")
+	h.wantKey(child["key"].(string), http.StatusOK)
+}
+
+func TestOverview_asksForRotationUntilALeaversSecretEnds(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
+	client := "/scim-clients/" + h.asAnn("/scim-clients", `{"name":"Entra"}`)["id"].(string)
+	h.asOperator("POST", h.ann+"/block", "")
+	for _, step := range []struct {
+		operation api.Spec
+		isAsked   bool
+	}{{api.Do.RotateScimClientSecret.Spec, true}, {api.Do.FinishScimClientRotation.Spec, false}} {
+		_, action, _ := strings.Cut(step.operation.Path, ":client")
+		h.asOperator(step.operation.Method, client+action, "")
+		if strings.Contains(h.OpenPage("").Body, "The SCIM credential “Entra”") != step.isAsked {
+			t.Errorf("after %s, the overview asks: %t", step.operation.ID, !step.isAsked)
+		}
 	}
 }
 
@@ -267,6 +309,7 @@ func TestUpgrade_givesKeysOfEarlierLeaversThirtyDays(t *testing.T) {
 	h.withKey(h.key, http.StatusCreated, "POST", "/users", `{"email":"cy@acme.example"}`)
 	for _, r := range []request{
 		{"POST", "/keys", `{"name":"x","rights":["people:write"]}`}, {"POST", "/setup-links", `{"steps":["directory-sync"]}`},
+		{"POST", "/scim-tokens", `{"name":"x"}`}, {"PATCH", "", `{"break_glass":["x@acme.example"]}`},
 		{"POST", "/users", `{"email":"x@home.example","role":"owner"}`}, {"PATCH", h.ann, `{"active":true}`},
 	} {
 		h.withKey(h.key, http.StatusForbidden, r.method, r.path, r.body)

@@ -224,7 +224,8 @@ func findEmailsByRole(o *state.Organization, role directory.RoleID, now director
 		if len(addresses) == maxOwners {
 			break
 		}
-		if user.Email() != "" && !slices.Contains(except, user.Email()) && holders.Matches(o, user, now) {
+		if user.Email() != "" && !slices.Contains(except, user.Email()) && holders.Matches(o, user, now) &&
+			o.CanAcceptInvitation(user, now) {
 			addresses = append(addresses, user.Email())
 		}
 	}
