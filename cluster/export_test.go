@@ -83,7 +83,7 @@ func (n *Node) ReadIndexFromEmptyState(ctx context.Context, hasPending func() bo
 	confirmer := &readConfirmer{
 		onRead: func() {},
 		raft:   n.raft, fsm: fsm.New(state.Identity{}, func(error) {}), self: n.self, leadership: n.leadership,
-		hasPending: hasPending, ledgerTime: n.ledgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
+		hasPending: hasPending, ledgerTime: n.LedgerTime, checkpoint: n.checkpoint, stopped: n.stopped,
 	}
 	_, err := confirmer.waitForLocalReadIndex(ctx)
 	return err

@@ -110,7 +110,7 @@ type request struct {
 // encodeRequest encodes the command. It first sets the deadline if the caller has not set one.
 func (n *Node) encodeRequest(r *request) {
 	if r.setsDeadline {
-		r.command.Deadline = n.ledgerTime() + directory.Time(r.lifetime.Microseconds())
+		r.command.Deadline = n.LedgerTime() + directory.Time(r.lifetime.Microseconds())
 	}
 	r.encoded, r.level = r.command.EncodeWithLevel()
 	if r.command.Payload.Kind() != command.KindRaiseLevel {
@@ -118,9 +118,9 @@ func (n *Node) encodeRequest(r *request) {
 	}
 }
 
-// ledgerTime estimates the timestamp that the leader would assign now. It adjusts this node's time by the last known
+// LedgerTime estimates the timestamp that the leader would assign now. It adjusts this node's time by the last known
 // offset from the leader's clock, so that deadlines work despite clock skew.
-func (n *Node) ledgerTime() directory.Time {
+func (n *Node) LedgerTime() directory.Time {
 	if n.leadership.current.Load().self {
 		return n.batcher.ledgerTime()
 	}
@@ -140,6 +140,11 @@ func (n *Node) proposeWithRetry(ctx context.Context, r *request) (command.Result
 		}
 		leader := n.leadership.current.Load()
 		if leader.isKnown() {
+			if attempt > 0 && r.command.BeforeRetry != nil {
+				if err := r.command.BeforeRetry(ctx); err != nil {
+					return command.Result{}, err
+				}
+			}
 			result, err := n.proposeTo(ctx, leader, r)
 			if err == nil && !r.isDeadlineRejected(result) {
 				return result, nil

@@ -16,7 +16,7 @@ func (n *Node) ConfirmationAgeDuringReadIndex() (age time.Duration, ok bool) {
 	leader := &Node{leadership: n.leadership, members: n.members}
 	leader.confirmed.invalidate(term, from.ID)
 	leader.reads = &readConfirmer{
-		raft: n.raft, fsm: n.fsm, leadership: n.leadership, ledgerTime: n.ledgerTime,
+		raft: n.raft, fsm: n.fsm, leadership: n.leadership, ledgerTime: n.LedgerTime,
 		onRead: func() {}, hasPending: func() bool { return false },
 		checkpoint: func() agreement.Checkpoint {
 			age = leader.confirmed.age(term, from.ID)

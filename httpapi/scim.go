@@ -18,6 +18,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/internal/telemetry"
 	"domicile/scim"
+	"domicile/service/stall"
 )
 
 // classSCIMGroups is like classSCIM, but has a larger body limit. The limit fits a group of 100,000 members, even if
@@ -112,6 +113,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	actor, err := s.engine.Authenticate(c.Request.Context(), directory.OrganizationID(c.Param("org")), scim.Caller{
 		Method: c.Request.Method, Authorization: c.GetHeader("Authorization"), UserAgent: c.GetHeader("User-Agent"),
 		RequestID: c.Writer.Header().Get("X-Request-Id"), IP: s.clientIP(c),
+		Arrival: stall.Arrive(c.Request.Context(), c.Request.ProtoMajor > 1),
 	})
 	if err != nil {
 		return actor, err

@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
+	"domicile/service/stall"
 )
 
 // Caller describes the sender of a request before authentication.
@@ -19,6 +20,8 @@ type Caller struct {
 	RequestID     string // identifies the request in logs and response headers
 	UserAgent     string // User-Agent header
 	IP            string // client IP address
+
+	Arrival stall.Arrival // tells whether the request may have waited through a stall of this node
 }
 
 // Actor is an authenticated caller. It identifies the organization, the SCIM token and the request, and is valid for
@@ -37,6 +40,9 @@ type Actor struct {
 	room      roomDecision   // whether the actor's writes may add much data
 
 	makesClaims bool // whether a handover had begun when the token was accepted; see claim.go
+
+	arrival   stall.Arrival // see overtaken.go
+	ownWrites *ownWrites    // nil outside a bulk request
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was
@@ -70,7 +76,11 @@ func (e *Engine) authenticateBearer(ctx context.Context, org directory.Organizat
 		return Actor{}, e.wrongRegionError(region)
 	}
 	hash := directory.Hash(seal.HashToken(bearer))
-	actor, err := e.lookupActor(ctx, org, hash, state.Local())
+	freshness := state.Local()
+	if _, hasWaited := c.Arrival.Waited(); hasWaited {
+		freshness = state.Confirmed() // A long stall leaves no local view, and a deactivation must not fail for that.
+	}
+	actor, err := e.lookupActor(ctx, org, hash, freshness)
 	if err != nil && ownFormat && directory.KindOf(err) != directory.KindUnavailable {
 		actor, err = e.lookupActor(ctx, org, hash, state.Confirmed())
 	}
@@ -83,7 +93,7 @@ func (e *Engine) authenticateBearer(ctx context.Context, org directory.Organizat
 	if err != nil {
 		return Actor{}, err
 	}
-	actor.RequestID, actor.Client = c.RequestID, userAgentProduct(c.UserAgent)
+	actor.RequestID, actor.Client, actor.arrival = c.RequestID, userAgentProduct(c.UserAgent), c.Arrival
 	return actor, nil
 }
 

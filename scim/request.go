@@ -129,7 +129,7 @@ func (r *request) proposeWithoutLogEntry(ctx context.Context, p command.Payload)
 
 func (r *request) proposeCommand(ctx context.Context, c command.Command) (command.Result, error) {
 	c.NoRetryAfterCancel = true
-	result, err := r.Proposer.Propose(ctx, c)
+	result, err := r.proposeUnlessOvertaken(ctx, c)
 	if err == nil {
 		err = result.Err()
 	}

@@ -25,6 +25,7 @@ import (
 	"domicile/httpapi"
 	"domicile/internal/release"
 	"domicile/internal/telemetry"
+	"domicile/service/stall"
 )
 
 // node holds all components that are built from a configuration. A node is first assembled, then opened, and then run.
@@ -252,7 +253,13 @@ func (n *node) run(ctx context.Context) error {
 	defer stopRecording()
 	server := httpapi.NewServer(n.handler, n.logger)
 	server.RegisterOnShutdown(n.services.Console.Events.Stop)
+	stalls := stall.NewMonitor(n.cluster, n.cluster.LedgerTime)
+	server.ConnContext = stalls.ConnContext
 	group, groupCtx := errgroup.WithContext(ctx)
+	group.Go(func() error {
+		stalls.Run(recordCtx)
+		return nil
+	})
 	group.Go(func() error { return n.ops.Serve(opsContext) })
 	group.Go(func() error {
 		n.services.Recorder.Run(recordCtx)
