@@ -33,6 +33,13 @@ func (s *expediteState) prepareScan(rejected directory.EventPosition) {
 	}
 }
 
+// noteDelivery is called for an event that the receiver has accepted in its turn, and that may override an early copy.
+func (s *expediteState) noteDelivery(event *events.PositionedEvent) {
+	if event.User != nil && event.Position.Before(s.upTo) {
+		s.outdated[event.User.ID] = true
+	}
+}
+
 // advanceScan advances the scan to the given event. It returns true if the event is new to the scan or must be sent again.
 func (s *expediteState) advanceScan(event *events.PositionedEvent) bool {
 	s.upTo = event.Position

@@ -24,8 +24,8 @@ const (
 	ackInterval   = time.Second // time after which a partial batch is acknowledged
 )
 
-// typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired before they
-// could be delivered, and after a move or a restore.
+// typeSnapshot is the event type that tells a receiver to read a snapshot. It is sent if events expired or were given up on
+// before they could be delivered, and after a move or a restore.
 const typeSnapshot = "snapshot.needed"
 
 // runSender delivers a webhook's events until the webhook is paused or deleted, or this node is no longer the leader.
@@ -146,14 +146,16 @@ func (s *Service) sendBatch(
 				if ack.Failing = w.Failing; ack.Failing == 0 || ack.Cursor != w.Cursor {
 					ack.Failing = attempt.At
 				}
-				if attempt.At < ack.Failing+directory.WebhookRetryPeriod {
-					expedited.prepareScan(event.Position)
-					break
+				expedited.prepareScan(event.Position)
+				switch isOverdue := attempt.At >= ack.Failing+directory.WebhookRetryPeriod; {
+				case isOverdue && event.Type == typeSnapshot:
+					s.sendPastSnapshot(ctx, w, event, &ack, expedited)
+				case isOverdue:
+					giveUpOn(page.View, w, event, &ack)
 				}
-				ack.Failing = 0 // give up on this event
-			} else if event.User != nil && event.Position.Before(expedited.upTo) {
-				expedited.outdated[event.User.ID] = true
+				break
 			}
+			expedited.noteDelivery(event)
 		}
 		if ack.Cursor = event.Position; s.Now().Sub(began) > ackInterval {
 			break
