@@ -113,6 +113,7 @@ func (s *Service) toAPIConnectionSetup(c *directory.Connection) api.ConnectionSe
 	switch {
 	case c.IsSAML():
 		setup.SAMLSetup = s.toAPISAMLSetup(c.ID)
+		setup.RevocationURI = "" // Okta offers Universal Logout for SAML too, but the endpoint would refuse every request.
 	case c.UsesCertificate():
 		setup.CertificateURI = region.ClientCertificateURI()
 	case c.AuthMethod == directory.AuthPrivateKey:

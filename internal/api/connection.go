@@ -87,7 +87,7 @@ type ConnectionSetup struct {
 	InitiateURI     string `json:"initiate_login_uri" is:"format=uri" doc:"The URI that starts a sign-in from the identity provider's dashboard."`
 	BackChannelURI  string `json:"backchannel_logout_uri" label:"back-channel logout uri" is:"format=uri" doc:"The URI that the identity provider notifies when a session ends."`
 	FrontChannelURI string `json:"frontchannel_logout_uri" label:"front-channel logout uri" is:"format=uri" doc:"The URI that the identity provider loads in a frame when a session ends. The request must include the iss and sid parameters. Use this URI if the identity provider does not support back-channel logout."`
-	RevocationURI   string `json:"revocation_uri" is:"format=uri" doc:"The URI that the identity provider calls to end all of a user's sessions (Global Token Revocation)."`
+	RevocationURI   string `json:"revocation_uri" is:"format=uri" doc:"The URI that the identity provider calls to end all of a user's sessions (Global Token Revocation). Empty for SAML, which does not support it."`
 	KeysURI         string `json:"jwks_uri,omitempty" is:"format=uri" doc:"The URL of the public keys for private_key_jwt. Set only if the connection uses that method."`
 	CertificateURI  string `json:"certificate_uri,omitempty" is:"format=uri" doc:"The URL of the PEM certificate for private_key_jwt. Upload this certificate to the identity provider. Returned instead of jwks_uri for identity providers that do not accept a key set, such as Microsoft Entra ID."`
 
