@@ -163,6 +163,7 @@ func reportGoogleRun(tx *txn, o *state.Organization, r *command.ReportGoogleRun)
 	if found.Count > known.Count || slices.ContainsFunc(found.IDs, func(id string) bool { return !slices.Contains(known.IDs, id) }) {
 		next.Notified &^= 1 << directory.GoogleSuspendedHasAccess
 	}
+	previous := next.Report
 	next.Report, next.LastRun, next.Run, next.Version = r.GoogleReport, tx.now, "", tx.seq
 	if r.Plan != next.Approved {
 		next.Approved = ""
@@ -181,6 +182,11 @@ func reportGoogleRun(tx *txn, o *state.Organization, r *command.ReportGoogleRun)
 	}
 	next.Notified = problems
 	state.GoogleSyncs.Put(o, next)
+	for _, user := range r.Leaving {
+		if !previous.IsLeaving(user) {
+			tx.state.EnforceAgentRules(o.AgentGrantsOf(user))
+		}
+	}
 	return tx.resultForChange(next.Created), nil
 }
 

@@ -260,6 +260,9 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "put_connection_6", "create_user", "create_user_7", "start_replacement",
 		"put_connection_7", "start_handover", "record_claims", "record_claims_2", "remove_leftover", "end_replacement",
 	}},
+	{"replay_26_google_leaving", false, []string{
+		"raise_level_26", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "report_google_run_3",
+	}},
 	{"replay_25_time", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},

@@ -30,6 +30,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_11
 		case p == reinvitationSample:
 			want = levels.V0_5
+		case slices.Contains(googleLeavingSamples, p):
+			want = levels.V0_43
 		case p == googleExclusionSample:
 			want = levels.V0_41
 		case slices.Contains(level21Samples, p) && p.Kind() == command.KindConnectGoogle,

@@ -18,6 +18,9 @@ func deactivatesOrAdoptsUser(p Payload) bool {
 
 func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
 
+// reportsLeavingUsers reports whether a run's report may end agent grants.
+func reportsLeavingUsers(p Payload) bool { return len(p.(*ReportGoogleRun).Leaving) > 0 }
+
 func removesMembers(p Payload) bool {
 	update := p.(*UpdateGroup)
 	return update.Mode == MembersReplace || len(update.Remove) > 0 || update.Staged != (directory.ChangeID{})

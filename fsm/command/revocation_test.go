@@ -34,7 +34,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindNoteRecovery,
 	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections, command.KindMarkCredentialRetired,
 	command.KindConnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,
-	command.KindBeginGoogleRun, command.KindReportGoogleRun,
+	command.KindBeginGoogleRun,
 	command.KindHoldSignIn, command.KindAllowAccount, command.KindRemindHolds, command.KindAllowTakeover,
 	command.KindNoteNewIDs, command.KindNoteTimeJump,
 	command.KindStartReplacement, command.KindStartHandover, command.KindEndReplacement, command.KindRecordClaims,

@@ -163,7 +163,7 @@ var table = [...]kindInfo{
 	KindSelectGoogle:     {"select_google", levels.V0_41, neverRevokes, newPayload[SelectGoogle]},
 	KindRequestGoogleRun: {"request_google_run", levels.V0_41, neverRevokes, newPayload[RequestGoogleRun]},
 	KindBeginGoogleRun:   {"begin_google_run", levels.V0_41, neverRevokes, newPayload[BeginGoogleRun]},
-	KindReportGoogleRun:  {"report_google_run", levels.V0_41, neverRevokes, newPayload[ReportGoogleRun]},
+	KindReportGoogleRun:  {"report_google_run", levels.V0_41, reportsLeavingUsers, newPayload[ReportGoogleRun]},
 
 	KindBlockUser:     {"block_user", levels.V0_42, alwaysRevokes, newPayload[BlockUser]},
 	KindConfirmUser:   {"confirm_user", levels.V0_42, alwaysRevokes, newPayload[ConfirmUser]},

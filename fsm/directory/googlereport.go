@@ -1,6 +1,8 @@
 package directory
 
-// GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID, and to accounts by a hash, so an erasure
+import "slices"
+
+// GoogleReport is the result of a run of a GoogleSync. It refers to users only by ID or number, and to accounts by a hash, so an erasure
 // leaves nothing in it.
 type GoogleReport struct {
 	Requests uint32 // GoogleSync.Requests at the start of the run
@@ -17,6 +19,15 @@ type GoogleReport struct {
 	Error         GoogleError // what Google responded, if that is the cause of Failure
 	Administrator ResourceID  // the user of whoever consented, if a run has found one
 	Root          GoogleRoot
+
+	// Leaving has the users whose deactivation or deletion waits for an owner, sorted, up to MaxGoogleLeaving.
+	Leaving []Number
+}
+
+// IsLeaving reports whether a user's deactivation or deletion waits for an owner.
+func (r *GoogleReport) IsLeaving(user Number) bool {
+	_, found := slices.BinarySearch(r.Leaving, user)
+	return found
 }
 
 // GoogleRoot remembers the first account that had the root user's address, because a leaver's account is often renamed or deleted.
@@ -28,6 +39,9 @@ type GoogleHeldKey [8]byte
 
 // MaxGoogleHeld keeps a report within the size of a command.
 const MaxGoogleHeld = 50_000
+
+// MaxGoogleLeaving does the same for GoogleReport.Leaving.
+const MaxGoogleLeaving = 100_000
 
 // GoogleError is Google's own account of a failed request.
 type GoogleError struct {

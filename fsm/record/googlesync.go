@@ -81,6 +81,7 @@ func GoogleReport(f wire.Fields, r *directory.GoogleReport) {
 			wire.Text(f, &r.Administrator)
 			f.Fixed(r.Root.Address[:])
 			f.Fixed(r.Root.Account[:])
+			f.Later(levels.V0_43, func(f wire.Fields) { wire.UintList(f, &r.Leaving) })
 		})
 	})
 }

@@ -16,7 +16,7 @@ func (t *tables) HasDirectorySync(o *Organization) bool {
 
 // AgentLifetimes returns the idle timeout and the lifetime of a user's agent grants for an application.
 func (t *tables) AgentLifetimes(o *Organization, a *directory.Application, u *directory.User) (idle, lifetime directory.Time) {
-	return o.record.AgentLifetimes(a, u.Source == directory.SourceSCIM && t.HasDirectorySync(o))
+	return o.record.AgentLifetimes(a, u.Source == directory.SourceSCIM && t.HasDirectorySync(o) && !o.isLeavingAtGoogle(u))
 }
 
 // EnforceAgentRules ends the grants that could not be opened now, and shortens the others to the current lifetimes. Every command

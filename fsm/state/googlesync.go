@@ -43,6 +43,12 @@ var (
 // GoogleSync returns the organization's link to Google Workspace.
 func (o *Organization) GoogleSync() (*directory.GoogleSync, bool) { return GoogleSyncs.first(o) }
 
+// isLeavingAtGoogle reports whether a user has left at Google, and keeps access only because the removal waits for an owner.
+func (o *Organization) isLeavingAtGoogle(user *directory.User) bool {
+	sync, ok := o.GoogleSync()
+	return ok && sync.Report.IsLeaving(user.Number)
+}
+
 // GoogleConnection returns the connection whose OAuth client has the consent, or nil.
 func (o *Organization) GoogleConnection() *directory.Connection {
 	if sync, ok := o.GoogleSync(); ok {

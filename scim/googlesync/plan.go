@@ -22,6 +22,10 @@ type step struct {
 
 func (s *step) count() uint32 { return uint32(max(len(s.members), 1)) }
 
+func (s *step) removesUser() bool {
+	return s.kind == directory.GoogleSuspendUser || s.kind == directory.GoogleDeactivateUser || s.kind == directory.GoogleDeleteUser
+}
+
 // plan is the result of a comparison.
 type plan struct {
 	marks     []command.GoogleMark
@@ -37,6 +41,7 @@ type plan struct {
 	held          []byte // see directory.GoogleReport.Held
 	isMassRemoval bool
 	waiting       directory.GoogleChanges
+	leaving       []directory.Number // the active users whose deactivation or deletion waits
 	findings      *tally
 	root          directory.GoogleRoot
 
@@ -112,6 +117,9 @@ func (p *planner) planAll() *plan {
 
 func (p *planner) wait(steps []step) {
 	for _, s := range steps {
+		if s.removesUser() && s.user.IsActiveAtSource() {
+			p.leaving = append(p.leaving, s.user.Number)
+		}
 		switch p.waiting[s.kind] += s.count(); s.kind {
 		case directory.GoogleSuspendUser:
 			if p.hasAccess(s.user) {

@@ -173,7 +173,9 @@ func (r *run) compareAndWrite(ctx context.Context, read *reading) error {
 	if read.isPartial() {
 		r.markPartial(read.firstError)
 	}
-	return r.apply(ctx, p)
+	err := r.apply(ctx, p)
+	r.reportLeaving(p, err == nil && !read.isPartial())
+	return err
 }
 
 // reload replaces the snapshot with a current one.

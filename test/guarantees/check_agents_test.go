@@ -12,6 +12,7 @@ func (t *transition) checkAgents() {
 		if t.before.findResource("agent", agent.id()) == nil {
 			t.checkNewAgent(agent)
 		}
+		t.checkAgentOfWaitingRemoval(agent)
 		if guarantee, event := t.findEndOfAgent(agent); event != "" {
 			t.fail(guarantee, "an agent outlasts "+event, "%s", mustEncodeJSON(agent))
 		}
@@ -22,6 +23,8 @@ func (t *transition) checkAgents() {
 			t.succeeded["agent after "+t.action.operation]++
 		case event != "":
 			t.succeeded["agent that ends with "+event]++
+		case t.isReportedAsLeaving(agent.getString("user")) && t.clock.Now().Sub(timeOf(agent, "created_at")) > time.Hour:
+			t.succeeded["agent that ends while its user's removal waits"]++
 		case !t.mayEndAgent(agent):
 			t.fail(availability, "an agent ended without a reason", "%s", mustEncodeJSON(agent))
 		}
