@@ -15,6 +15,8 @@ const (
 	threshold = time.Second            // the longest gap between two observations that is not a stall
 	interval  = 200 * time.Millisecond // how often an idle node is observed
 	retention = 5 * time.Minute        // longer than maxBackoff and the timeout of any request together
+	// maxHiddenPause is the largest jump of the ledger's clock that counts as a stall. By then, TCP has given up on a frozen machine.
+	maxHiddenPause = 15 * time.Minute
 )
 
 // Position is a point in the ledger's history. Every later change has a higher seq and a later time.
@@ -98,7 +100,7 @@ func (m *Monitor) observe() (runningTime, []stall) {
 func (m *Monitor) measureLedgerJump(view *state.View, gap time.Duration) time.Duration {
 	atStart := max(m.ledgerTime(), view.Timestamp()).UTC().Add(-m.last.Sub(m.started))
 	previous := m.ledgerAtStart
-	if previous.IsZero() {
+	if atStart.Sub(previous).Abs() > maxHiddenPause { // This is the first reading, or a clock was set.
 		previous = atStart
 	}
 	if atStart.Before(previous) {

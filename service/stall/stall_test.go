@@ -130,6 +130,18 @@ func TestWaited_noticesAPauseThatStoppedTheMachinesClocks(t *testing.T) {
 	})
 }
 
+func TestWaited_ignoresAClockThatIsSet(t *testing.T) {
+	withProcess(t, func(t *testing.T, p *process) {
+		arrival := stall.Arrive(p.accept(), false)
+		for _, ahead := range []time.Duration{time.Hour, 0} {
+			p.ledgerAhead.Store(int64(ahead))
+			wantWaited(t, "a request", arrival, false)
+		}
+		p.ledgerAhead.Store(int64(time.Minute))
+		wantWaited(t, "a request in a later pause", arrival, true)
+	})
+}
+
 func TestWaited_ignoresALateResponseOfTheLeader(t *testing.T) {
 	withProcess(t, func(t *testing.T, p *process) {
 		p.run(time.Minute)
