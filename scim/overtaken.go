@@ -96,6 +96,9 @@ func (c changesSince) overtake(p command.Payload) bool {
 	case *command.CreateUser:
 		return c.includeUserNamed(&p.UserFields)
 	case *command.ReplaceUser:
+		if deleted, ok := c.o.DeletedUser(p.ID); ok {
+			return deleted.Seq > c.Seq
+		}
 		user, ok := c.o.User(p.ID)
 		// Deactivating an inactive user changes nothing, so no version shows whether that has overtaken a reactivation.
 		return ok && (c.includeUser(user) || p.Active && !user.IsActiveAtSource())

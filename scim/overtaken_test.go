@@ -198,6 +198,18 @@ func (f proposerFunc) Propose(ctx context.Context, c command.Command) (command.R
 	return f(ctx, c)
 }
 
+func TestStall_refusesARetryForAUserWhoWasDeletedSince(t *testing.T) {
+	withStallEnv(t, func(e *stallEnv) {
+		e.Proposer = proposerFunc(func(ctx context.Context, c command.Command) (command.Result, error) {
+			e.Proposer = e.ledger
+			time.Sleep(2 * time.Second)
+			e.remove(scim.Users, e.ann)
+			return command.Result{}, c.BeforeRetry(ctx)
+		})
+		wantOvertaken(e.t, e.change(scim.Users, e.ann, opSetTitle))
+	})
+}
+
 func TestStall_isNoticedBeforeARetry(t *testing.T) {
 	withStallEnv(t, func(e *stallEnv) {
 		e.Proposer = proposerFunc(func(ctx context.Context, c command.Command) (command.Result, error) {
