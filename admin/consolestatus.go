@@ -64,8 +64,7 @@ func (s *Service) IsImportedUser(ctx context.Context, call api.Call) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	_, imported := o.ImportRecord(directory.ResourceID(call.ID))
-	return imported, nil
+	return o.IsImported(directory.ResourceID(call.ID)), nil
 }
 
 // HasSignInGroups reports whether sign-ins through the connection call.ID have created a group. The caller must be allowed to list

@@ -168,7 +168,7 @@ func countAccounts(o *state.Organization, user directory.ResourceID) (n int) {
 
 var retirementCauses = map[directory.RetirementCause]string{
 	directory.RetiredWithConnection: "connection_changed", directory.RetiredWithUser: "user_deleted",
-	directory.RetiredByMatch: "outdated", directory.RetiredByCaller: "unlinked",
+	directory.RetiredByMatch: "outdated", directory.RetiredByTakeover: "outdated", directory.RetiredByCaller: "unlinked",
 }
 
 // listRetiredLinks returns the retired links of an existing or deleted user, newest first.

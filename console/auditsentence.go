@@ -252,6 +252,7 @@ var auditEvents = map[string]string{
 	"user.reference_id_changed":          "{actor} changed the reference ID of {subject}",
 	"user.replaced":                      "{actor} replaced a user with {subject}",
 	"user.restored":                      "{actor} restored {subject}",
+	"user.returned":                      "{actor} provisioned {subject} again",
 	"user.unblocked":                     "{actor} unblocked {subject}",
 	"users.converted":                    "{actor} changed who manages %d users",
 	"users.renamed":                      "{actor} changed the user names of %d users",

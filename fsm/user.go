@@ -24,6 +24,9 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 	if refusal := tx.checkJustInTimeDuplicates(o, c); refusal != nil {
 		return command.Result{}, refusal
 	}
+	if refusal := tx.checkNoSecondUser(o, c); refusal != nil {
+		return command.Result{}, refusal
+	}
 	replaced, refusal := tx.findReplacedUsers(o, c)
 	if refusal != nil {
 		return command.Result{}, refusal
@@ -101,6 +104,9 @@ func (tx *txn) auditUserCreated(user *directory.User, replaced []*directory.User
 }
 
 func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command.Result, *directory.Error) {
+	if u.ReturnAs != "" {
+		return returnUser(tx, o, u)
+	}
 	old, ok := o.User(u.ID)
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", u.ID)
@@ -117,6 +123,9 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 	next.Source = old.Source
 	if refusal := tx.checkRootEmailNotReused(o, old, next); refusal != nil {
 		return command.Result{}, refusal
+	}
+	if u.Adopt {
+		tx.endAccessBeforeTakeover(o, old, &u.UserFields)
 	}
 	adopted := u.Adopt && old.Source != directory.SourceRoot &&
 		tx.changeUserSource(o, []directory.ResourceID{u.ID}, directory.SourceSCIM) > 0

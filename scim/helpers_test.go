@@ -32,7 +32,12 @@ type testEnv struct {
 
 func newTestEnv(t testing.TB) *testEnv {
 	t.Helper()
-	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, levels.Max)}
+	return newTestEnvAt(t, levels.Max)
+}
+
+func newTestEnvAt(t testing.TB, level uint64) *testEnv {
+	t.Helper()
+	env := &testEnv{ledger: fsmtest.New(t, state.Identity{Region: "us", Cluster: "test"}, level)}
 	env.Engine = scim.New(scim.Deps{
 		Proposer: env.ledger, Viewer: env.ledger, Try: fsm.DryRun, Region: regions[0], Regions: regions,
 		Cursors: seal.GenerateKeyring().Box("scim cursor", "us", "test"), NewID: seal.NewID, Now: env.ledger.Now,

@@ -10,8 +10,8 @@ import (
 	"domicile/scim/schema"
 )
 
-// This file keeps a person from having both a just-in-time user and a SCIM user. A create takes the just-in-time user over. A
-// rename cannot, because both users exist already, so the owners are asked.
+// This file keeps a person from having both a just-in-time user and a SCIM user. A rename cannot take the just-in-time user
+// over as a create does, because both users exist already, so the owners are asked.
 
 // findJustInTimeUsers returns the just-in-time users who have the user name or the primary address in fields. It returns none for
 // the Google sync, which knows each user's account and has already decided whom to take over.
@@ -20,25 +20,6 @@ func (r *request) findJustInTimeUsers(o *state.Organization, fields *command.Use
 		return nil
 	}
 	return o.JustInTimeUsersNamed(fields.UserNameKey, fields.Emails)
-}
-
-// findUserToTakeOver returns the just-in-time user whom a request to create a user takes over, or nil. The error says what an owner
-// must do first.
-func (r *request) findUserToTakeOver(o *state.Organization, fields *command.UserFields) (*directory.User, error) {
-	switch users := r.findJustInTimeUsers(o, fields); {
-	case len(users) == 0:
-		return nil, nil
-	case len(users) > 1:
-		return nil, directory.Errorf(directory.KindConflict, "userName",
-			"userName %s and its primary email address match several users who were created at sign-in. "+
-				"An organization owner must rename or delete all but one of them", schema.Quote(fields.UserName))
-	case !o.IdentityFacts().TakeoverAllowed && len(o.GroupsFromSignIns(users[0])) > 0:
-		return nil, directory.Errorf(directory.KindConflict, "userName",
-			"userName %s matches a user who was created at sign-in, and who would lose the groups from their sign-ins. "+
-				"An organization owner must allow SCIM to take over such users. The console’s overview asks for this", schema.Quote(fields.UserName))
-	default:
-		return users[0], nil
-	}
 }
 
 // hasNewNames reports whether fields give a user another user name or primary address.

@@ -25,8 +25,9 @@ const (
 )
 
 // newJustInTimeEnv returns a testEnv whose organization has the domain acme.example and a connection with just-in-time users.
-func newJustInTimeEnv(t *testing.T) *testEnv {
-	env := newTestEnv(t)
+func newJustInTimeEnv(t *testing.T) *testEnv { return newTestEnv(t).withConnection() }
+
+func (env *testEnv) withConnection() *testEnv {
 	fields := command.OrganizationFields(env.currentOrganization().Record().OrganizationFields)
 	fields.Domains = []string{"acme.example"}
 	env.ledger.MustApply(env.org, &command.UpdateOrganization{OrganizationFields: fields})
@@ -138,10 +139,6 @@ func TestCreateUser_takesOverNoUserInDoubt(t *testing.T) {
 			env.signInJustInTime(annAddress)
 			env.signInJustInTime("alee@acme.example")
 		}, providerUserJSON("alee@acme.example", annAddress, "alee"), "several users"},
-		"invited": {func(env *testEnv) {
-			env.createUserWithAddress(directory.SourceInvited, annAddress)
-			env.acceptInvitation(annAddress)
-		}, annJSON("00u1"), convert},
 		"inactive": {func(env *testEnv) {
 			ann := env.user(env.signInJustInTime(annAddress))
 			env.ledger.MustApply(env.org, &command.ReplaceUser{ID: ann.ID, UserFields: command.UserFieldsOf(ann).WithActive(false)})

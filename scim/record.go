@@ -99,10 +99,12 @@ func (r record) externalID() string {
 }
 
 // findRecord returns the visible record with the given ID. An imported record can also be found by the ID that it had
-// before the import.
+// before the import. A user who has returned has only their new SCIM ID, so that a late request for the old resource cannot reach them.
 func findRecord(o *state.Organization, kind Kind, id string) (record, bool) {
 	if localID, ok := o.ResolveSCIMID(kind == Groups, id); ok {
 		id = string(localID)
+	} else if o.HasReturned(directory.ResourceID(id)) {
+		return record{}, false
 	}
 	var r record
 	if kind == Users {

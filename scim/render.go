@@ -15,6 +15,7 @@ import (
 type view struct {
 	base  string
 	types *resourceTypes
+	level uint64 // of the ledger
 	*state.Organization
 }
 

@@ -102,7 +102,7 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 	if err == nil {
 		r.lastTypes = t
 	}
-	return view{r.BaseURL(r.Organization), t, o}, err
+	return view{r.BaseURL(r.Organization), t, v.Level(), o}, err
 }
 
 // actorName returns the actor's name as recorded in the ledger. An access token lasts only an hour, so its client is named instead.

@@ -77,7 +77,7 @@ type parsedUser struct {
 }
 
 // createUser creates a user. It normally does not need a confirmed view, because the ledger itself checks that the name
-// is unique.
+// is unique, and that the person has no user yet.
 func (r *request) createUser(ctx context.Context, id directory.ResourceID, q *Query) (Response, error) {
 	user, err := r.parseNewUser(ctx)
 	if err != nil {
@@ -106,7 +106,7 @@ func (r *request) proposeNewUser(ctx context.Context, id directory.ResourceID, u
 	}
 	result, err := r.propose(ctx, &command.CreateUser{ID: id, Source: directory.SourceSCIM, UserFields: user.UserFields})
 	if directory.KindOf(err) == directory.KindConflict {
-		return r.resolveCreateConflict(ctx, user.UserFields, q, err)
+		return r.resolveCreateConflict(ctx, id, user.UserFields, q, err)
 	}
 	if err != nil {
 		return Response{}, err
@@ -153,58 +153,6 @@ func usesUnknownSchema(quirks []schema.QuirkUse, err error) bool {
 		const urn = "urn:"
 		return len(u.Path) > len(urn) && strings.EqualFold(u.Path[:len(urn)], urn)
 	})
-}
-
-// resolveCreateConflict handles a request to create a user that conflicts with an existing user. If both are the same person,
-// the request replaces the existing user's attributes, and the identity provider manages that user from then on.
-func (r *request) resolveCreateConflict(
-	ctx context.Context, fields command.UserFields, q *Query, conflictErr error,
-) (Response, error) {
-	v, err := r.loadView(ctx, state.Confirmed())
-	if err != nil {
-		return Response{}, err
-	}
-	existing, err := r.findUserToReuse(v.Organization, &fields)
-	if err != nil {
-		return Response{}, err
-	}
-	if existing == nil {
-		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, conflictErr)
-	}
-	if err := r.claimResource(ctx, v.Organization, userRecord(existing)); err != nil {
-		return Response{}, err
-	}
-	r.note.Changes = withStatusTransition(nil, existing.IsActiveAtSource(), fields.Active)
-	result, err := r.propose(ctx, &command.ReplaceUser{
-		ID: existing.ID, ExpectVersion: existing.Version, UserFields: fields, Adopt: existing.Source != directory.SourceSCIM,
-	})
-	if kind := directory.KindOf(err); kind == directory.KindStale || kind == directory.KindNotFound {
-		return Response{}, directory.Unavailable(0, err, "the user was modified by another request")
-	}
-	if err != nil {
-		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
-	}
-	r.askAboutDuplicates(ctx, v.Organization, existing, &fields)
-	restored := userRecord(existing).withWriteApplied(fields.Attributes, result)
-	return r.resourceResponse(&v, &restored, v.types.compileSelection(q), statusCreated)
-}
-
-// findUserToReuse returns the existing user whom a request to create a user means, or nil. That is an imported user, an inactive
-// user with the same userName and externalId if the client's dialect allows it, or a just-in-time user.
-func (r *request) findUserToReuse(o *state.Organization, fields *command.UserFields) (*directory.User, error) {
-	if imported, ok := o.FindUserAwaitingSCIM(fields.UserNameKey, fields.Emails); ok {
-		return imported, nil
-	}
-	holder, ok := o.UserByName(fields.UserNameKey)
-	if !ok || holder.Source == directory.SourceJIT {
-		return r.findUserToTakeOver(o, fields)
-	}
-	isReturning := holder.Source == directory.SourceSCIM && !holder.IsActiveAtSource() &&
-		fields.ExternalID != "" && holder.ExternalID == fields.ExternalID
-	if isReturning && r.tolerate(schema.RestoreInactive, "userName") {
-		return holder, nil
-	}
-	return nil, nil
 }
 
 // withStatusTransition adds a change of the user's status to the changed attributes.

@@ -138,7 +138,7 @@ func (p *Part) identifyStranger(r *personRow, ids []providerID) decision {
 // inactive user from an import may be the source's old record, and the address of a user whom an owner deleted may be in use again.
 func (p *Part) findCertainLeaver(user *directory.User, idHolders []directory.ResourceID) string {
 	deleted, isDeleted := p.currentOrg().DeletedUser(user.ID)
-	_, isImported := p.currentOrg().ImportRecord(user.ID)
+	isImported := p.currentOrg().IsImported(user.ID)
 	switch {
 	case !isDeleted && !isImported:
 		return "this name, email address, linked account or external ID belongs to the deactivated user " + user.UserName
@@ -197,8 +197,7 @@ func (p *Part) isOtherRecord(id directory.ResourceID, r *personRow) bool {
 	case !exists:
 		return false
 	case user.Active:
-		_, isImported := p.currentOrg().ImportRecord(id)
-		return isImported || (r.SCIMID != "" && user.Source == directory.SourceSCIM)
+		return p.currentOrg().IsImported(id) || (r.SCIMID != "" && user.Source == directory.SourceSCIM)
 	case user.Source == directory.SourceSCIM:
 		return p.isOtherSCIMRecord(id, r)
 	}

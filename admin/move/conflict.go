@@ -33,7 +33,7 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 	}
 	var conflicts []string
 	for imported := range a.ImportRecords() {
-		if other, ok := view.OrganizationByImportedID(imported.ID); ok && other.Record().ID != c.Organization {
+		if other, ok := view.OrganizationByImportedID(imported.ID); ok && !imported.NeverImported && other.Record().ID != c.Organization {
 			conflicts = append(conflicts, fmt.Sprintf("%s (in %s)", imported.ID, other.Record().Slug))
 		}
 	}

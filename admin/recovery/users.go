@@ -130,7 +130,8 @@ func (p *planner) revertManualUserChanges() {
 		s := newUserStep(changeRemove, current, &command.DeleteUser{
 			ID: current.ID, ExpectVersion: current.Version, KeepInvitations: true,
 		})
-		if !deleted && current.Source != directory.SourceInvited {
+		hasReturned := p.now.HasReturned(current.ID) && p.now.SCIMID(current.ID) != p.then.SCIMID(current.ID)
+		if hasReturned || !deleted && current.Source != directory.SourceInvited {
 			// Require opt-in, because the identity provider cannot undo the deletion.
 			s = s.requireOptIn("this user was provisioned by the identity provider")
 		}

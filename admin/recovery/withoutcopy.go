@@ -94,7 +94,7 @@ func (d *draft) reconcileUsers() {
 				Deleted:      t.Deleted,
 				Expires:      t.Deleted + directory.DeletedRetention,
 			})
-		case user.IsActiveAtSource() && (inactive || d.mayHaveOutdatedEmail(user)):
+		case user.IsActiveAtSource() && (inactive || d.mayHaveOutdatedEmail(user) || d.hasOutdatedSCIMID(user)):
 			if active {
 				doubted++
 			}
@@ -119,6 +119,13 @@ func (d *draft) reconcileUsers() {
 	if doubted > 0 {
 		d.warnf("some users (%d in total) are restored as deactivated. Since the backup, their email address may have changed, or the identity provider may have started to manage them", doubted)
 	}
+}
+
+// hasOutdatedSCIMID reports whether a user has returned since the backup. The identity provider could not deactivate the user in the
+// backup, because it knows them by another ID.
+func (d *draft) hasOutdatedSCIMID(user *directory.User) bool {
+	hasReturned, underThisID := d.o.ReturnFingerprints(user.ID)
+	return d.unchanged[hasReturned] && !d.unchanged[underThisID]
 }
 
 // mayHaveOutdatedEmail reports whether a user's email address in the backup may now belong to someone else. Tombstones

@@ -196,7 +196,7 @@ const MaxClientsWithNewIDs = 100
 // IdentityFacts holds what an organization's owners have settled or shown about accounts in general.
 type IdentityFacts struct {
 	Reminded Time // when the owners last got an email about held sign-ins
-	// TakeoverAllowed means that SCIM may take over just-in-time users, although their groups from sign-ins then end.
+	// TakeoverAllowed means that SCIM may take over invited and just-in-time users, although their groups from sign-ins then end.
 	TakeoverAllowed bool
 	// ClientsWithNewIDs lists the clients for which a test sign-in has shown that accounts get other IDs than they had before.
 	ClientsWithNewIDs []Client

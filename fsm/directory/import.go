@@ -22,6 +22,10 @@ type ImportRecord struct {
 	// UnverifiedEmail holds the user's email address if it was unverified at the time of the import. The field is
 	// cleared once the address is verified.
 	UnverifiedEmail string
+	// Returned means that the identity provider has created the user again, and that only SCIMID names them in SCIM.
+	Returned bool
+	// NeverImported means that the record exists only because the user has returned. A test copy may have a user with the same ID.
+	NeverImported bool
 }
 
 // SCIMPath is the base path of the organization's previous SCIM service, as configured in the identity provider.

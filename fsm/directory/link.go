@@ -87,6 +87,9 @@ const (
 	RetiredWithUser       RetirementCause = 2 // the user was deleted
 	RetiredByMatch        RetirementCause = 3 // a sign-in showed that the link was outdated
 	RetiredByCaller       RetirementCause = 4 // a caller deleted the link
+	// RetiredByTakeover means that SCIM took over the user without describing the account. Nobody has said whose user it is, so the
+	// link signs nobody in, but still raises a doubt about another account.
+	RetiredByTakeover RetirementCause = 5
 )
 
 // MaxRetiredLinks is the maximum number of retired links per user. The oldest are dropped first.

@@ -3,14 +3,15 @@ package state
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/record"
 )
 
 var (
-	// Imports holds the users and groups that were imported from another service. A deleted user's record is kept for
-	// as long as the user can be restored.
+	// Imports holds the users and groups that were imported from another service, and the users whose SCIM ID has changed.
+	// A deleted user's record is kept for as long as the user can be restored.
 	Imports = declareTable(table[*directory.ImportRecord]{
 		frame: frameImported, fields: record.Imported,
 		order:        lessImportRecord,
@@ -21,7 +22,9 @@ var (
 		},
 		lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 	})
-	importsByID     = &index[*directory.ImportRecord]{regionWide: true, less: lessImportRecord}
+	importsByID = &index[*directory.ImportRecord]{
+		regionWide: true, filter: func(i *directory.ImportRecord) bool { return !i.NeverImported }, less: lessImportRecord,
+	}
 	importsBySCIMID = &index[*directory.ImportRecord]{
 		filter: func(i *directory.ImportRecord) bool { return i.SCIMID != "" },
 		less: func(a, b *directory.ImportRecord) bool {
@@ -65,6 +68,28 @@ func (o *Organization) ImportRecord(id directory.ResourceID) (*directory.ImportR
 		return nil, false
 	}
 	return Imports.get(o, &directory.ImportRecord{ID: id})
+}
+
+// IsImported reports whether an import created a user or group.
+func (o *Organization) IsImported(id directory.ResourceID) bool {
+	imported, ok := o.ImportRecord(id)
+	return ok && !imported.NeverImported
+}
+
+// ReissueSCIMID gives a user who returns the only ID by which the identity provider knows them from now on.
+func (o *Organization) ReissueSCIMID(user directory.ResourceID, scimID string) {
+	next := directory.ImportRecord{Organization: o.record.ID, ID: directory.ResourceID(strings.Clone(string(user))), NeverImported: true}
+	if imported, ok := o.ImportRecord(user); ok {
+		next = *imported
+	}
+	next.SCIMID, next.Returned = strings.Clone(scimID), true
+	Imports.Put(o, &next)
+}
+
+// HasReturned reports whether ReissueSCIMID was called for a user.
+func (o *Organization) HasReturned(id directory.ResourceID) bool {
+	imported, ok := o.ImportRecord(id)
+	return ok && imported.Returned
 }
 
 // SCIMID returns the ID by which the identity provider knows a user or group.

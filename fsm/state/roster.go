@@ -34,6 +34,10 @@ func NewRoster(o *Organization) *Roster {
 		if user.Source == directory.SourceInvited || user.Source == directory.SourceJIT {
 			r.users = append(r.users, o.UserFingerprint(user))
 		}
+		if o.HasReturned(user.ID) {
+			hasReturned, underThisID := o.ReturnFingerprints(user.ID)
+			r.users = append(r.users, hasReturned, underThisID)
+		}
 	}
 	slices.Sort(r.active)
 	slices.Sort(r.inactive)

@@ -5,30 +5,49 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/internal/collections"
 )
 
 // JustInTimeUsersNamed returns the just-in-time users whom a SCIM user with the given case-folded user name and addresses would
-// duplicate: the active ones who have the user name or the primary address, and whose address is in the organization's domains.
-// A blocked user counts as active, so that a new user cannot escape the block.
-func (o *Organization) JustInTimeUsersNamed(userName string, addresses []string) (found []*directory.User) {
-	if o.users.Count(directory.SourceJIT) == 0 {
+// duplicate.
+func (o *Organization) JustInTimeUsersNamed(userName string, addresses []string) []*directory.User {
+	return o.activeUsersNamed(directory.SourceJIT, userName, addresses)
+}
+
+// activeUsersNamed returns the active users of a source who have the user name or the primary address, and whose address is in the
+// organization's domains. A blocked user counts as active, so that a new user cannot escape the block.
+func (o *Organization) activeUsersNamed(source directory.Source, userName string, addresses []string) (found []*directory.User) {
+	if o.users.Count(source) == 0 {
 		return nil
 	}
-	for _, name := range append([]string{userName}, addresses[:min(len(addresses), 1)]...) {
+	for _, name := range primaryNames(userName, addresses) {
 		holders := slices.Collect(o.UsersByEmail(name))
 		if user, ok := o.UserByName(name); ok {
 			holders = append(holders, user)
 		}
 		for _, user := range holders {
-			isJustInTime := user.Source == directory.SourceJIT && user.IsActiveAtSource()
-			isOwnDomain := slices.Contains(o.record.Domains, directory.EmailDomain(user.Email()))
-			if isJustInTime && isOwnDomain && user.HasEmailAddress(name) && !slices.Contains(found, user) {
+			isActive := user.Source == source && user.IsActiveAtSource()
+			if isActive && o.isInOwnDomain(user) && user.HasEmailAddress(name) && !slices.Contains(found, user) {
 				found = append(found, user)
 			}
 		}
 	}
 	return found
+}
+
+// primaryNames leaves out the aliases, which may be a shared mailbox, or the forwarded address of someone else.
+func primaryNames(userName string, addresses []string) []string {
+	return append([]string{userName}, addresses[:min(len(addresses), 1)]...)
+}
+
+func (o *Organization) isInOwnDomain(user *directory.User) bool {
+	return slices.Contains(o.record.Domains, directory.EmailDomain(user.Email()))
+}
+
+// hasAcceptedInvitation reports whether a user with the source "invited" came by an invitation, and has accepted it. An invitation
+// gives no externalId, so a user who has one was converted by an owner, and SCIM must not undo that.
+func (o *Organization) hasAcceptedInvitation(user *directory.User) bool {
+	_, isOpen := o.Invitation(user.ID)
+	return !isOpen && user.ExternalID == "" && !o.IsImported(user.ID)
 }
 
 // GroupsFromSignIns returns the groups that a user is in because a sign-in has named them.
@@ -41,9 +60,17 @@ func (o *Organization) GroupsFromSignIns(user *directory.User) (groups []*direct
 	return groups
 }
 
-// UsersLosingGroupsInTakeover iterates over the active just-in-time users who have groups from sign-ins.
+// UsersLosingGroupsInTakeover iterates over the active just-in-time users who have groups from sign-ins, and then over such invited
+// users whom SCIM could take over.
 func (o *Organization) UsersLosingGroupsInTakeover() iter.Seq[*directory.User] {
-	return collections.Filter(o.users.FromIndex(directory.SourceJIT, 0), func(user *directory.User) bool {
-		return user.Source == directory.SourceJIT && user.IsActiveAtSource() && len(o.GroupsFromSignIns(user)) > 0
-	})
+	return func(yield func(*directory.User) bool) {
+		for _, source := range []directory.Source{directory.SourceJIT, directory.SourceInvited} {
+			for user := range o.UsersBySource(source, 0) {
+				canBeTakenOver := source == directory.SourceJIT || o.isInOwnDomain(user) && o.hasAcceptedInvitation(user)
+				if canBeTakenOver && user.IsActiveAtSource() && len(o.GroupsFromSignIns(user)) > 0 && !yield(user) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -88,6 +88,11 @@ func (o *Organization) UserFingerprint(u *directory.User) directory.Hash {
 	return o.fingerprint(append([]string{"user", string(u.ID), strconv.Itoa(int(u.Source)), u.UserNameKey}, u.Emails...)...)
 }
 
+// ReturnFingerprints returns the hashes which say that a user has returned, and that they did so under their current SCIM ID.
+func (o *Organization) ReturnFingerprints(user directory.ResourceID) (hasReturned, underThisID directory.Hash) {
+	return o.fingerprint("returned", string(user)), o.fingerprint("returned", string(user), o.SCIMID(user))
+}
+
 // addTombstoneDetails adds the organization's security settings and fingerprints to a tombstone. If the organization is
 // later restored from a backup rather than from the copy saved at deletion, these details show which parts of the
 // backup are outdated.

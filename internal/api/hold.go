@@ -15,7 +15,7 @@ type HoldOperations struct {
 	ListRefusedAccounts Operation[Paging, RefusedAccounts] `call:"GET /organizations/:id/refused-accounts" may:"owner people:read" doc:"List the accounts that an owner has refused"`
 	AllowAccount        Operation[None, None]              `call:"DELETE /organizations/:id/refused-accounts/:account" may:"owner people:write" doc:"Stop refusing an account" more:"The rules decide the account's next sign-in, which may be held again."`
 
-	AllowTakeover Operation[TakeoverConsent, TakeoverPreview] `call:"POST /organizations/:id/users/allow-takeover" may:"owner people:write" doc:"Let SCIM take over just-in-time users who have groups from sign-ins" more:"Such a user loses these groups when SCIM takes them over, so an owner must confirm it once. Until then, SCIM gets 409 for them."`
+	AllowTakeover Operation[TakeoverConsent, TakeoverPreview] `call:"POST /organizations/:id/users/allow-takeover" may:"owner people:write" doc:"Let SCIM take over users who have groups from sign-ins" more:"Such a user loses these groups when SCIM takes them over, so an owner must confirm it once. Until then, SCIM gets 409 for them."`
 }
 
 // HoldQuery selects held sign-ins.
@@ -165,7 +165,7 @@ type TakeoverConsent struct {
 	DryRun bool `json:"dry_run" flag:"dry-run" usage:"list the affected users without allowing anything" doc:"Whether to list the affected users without allowing anything."`
 }
 
-// TakeoverPreview lists the just-in-time users whose groups from sign-ins end if SCIM takes them over.
+// TakeoverPreview lists the invited and just-in-time users whose groups from sign-ins end if SCIM takes them over.
 type TakeoverPreview struct {
 	DryRun  bool           `json:"dry_run" doc:"Whether this is only a preview, and nothing was changed."`
 	Allowed bool           `json:"allowed" doc:"Whether an owner has confirmed the takeover."`

@@ -74,7 +74,7 @@ type User struct {
 	DisplayName string    `json:"display_name" doc:"The person's name for display, such as Ann Lee. It need not be set or unique."`
 	Emails      []string  `json:"emails" doc:"The user's email addresses, in lowercase. The primary address is listed first."`
 	ExternalID  string    `json:"external_id,omitempty" label:"external id" doc:"The identity provider's own ID for the user, such as the SCIM externalId. Omitted if there is none."`
-	SCIMID      string    `json:"scim_id,omitempty" label:"scim id" doc:"The ID that the identity provider uses for the user. Present only if the user was imported with this ID."`
+	SCIMID      string    `json:"scim_id,omitempty" label:"scim id" doc:"The ID that the identity provider uses for the user. Present only if the user was imported with this ID, or got it later, for example because SCIM created the user again."`
 	ReferenceID string    `json:"reference_id,omitempty" doc:"The user's ID in your own database."`
 	Active      bool      `json:"active" doc:"Whether the user has access. An inactive user cannot sign in, and has no roles or teams."`
 	Source      string    `json:"source" is:"enum=scim|invited|root|jit" doc:"Where the user came from. The value is \"scim\" for a user managed by the identity provider, \"invited\" for a manually managed user, \"root\" for the root user, or \"jit\" for a user created at their first sign-in."`

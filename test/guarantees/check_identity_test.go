@@ -204,53 +204,6 @@ func (t *transition) isKeptOutByGoogleSync() bool {
 		(t.workspace.mayStayOut[sent.subject()] || (t.after.sync != nil && t.workspace.mayStayOut[sent.address]))
 }
 
-// checkTakeover checks what a SCIM POST does to the users who exist already.
-func (t *transition) checkTakeover() {
-	user := t.after.findResource("user", t.provisionedUser())
-	if user == nil {
-		return
-	}
-	names, old := namesOf(user), t.before.findUser(user.id())
-	hasName := func(other object) bool {
-		return namesOf(other).isPrimary(names.userName) || namesOf(other).isPrimary(names.address)
-	}
-	for _, invited := range t.before.filterResources("user", fieldIsNot("invitation", nil)) {
-		if t.after.findUser(invited.id()) == nil && slices.Contains(names.aliases, primaryEmail(invited)) &&
-			!t.belongsTo(t.about)(invited) && !t.before.newExpiryPredicate(t.clock.Now())(invited.getObject("invitation")) {
-			t.fail(rightPerson, "an alias took another person's invitation", "%s", primaryEmail(invited))
-		}
-	}
-	duplicates := t.after.filterResources("user", fieldIs("source", "jit"), isActiveAtSource, hasName)
-	switch {
-	case old == nil && len(duplicates) > 0:
-		t.fail(leavers, "SCIM created a user beside a just-in-time user with the same name", "%s", t.describe(duplicates...))
-	case old == nil, t.belongsTo(t.about)(old):
-	case old["source"] == "scim" && old["external_id"] == user["external_id"]:
-		t.excuse(reusedDirectory)
-	case hasName(old):
-		t.excuse(reusedName)
-	default:
-		t.fail(rightPerson, "SCIM took over another person's user", "%s", t.describe(old, user))
-	}
-	if old["source"] == "jit" && old["deleted"] == nil && !t.importedUsers[old.id()] {
-		t.checkJustInTimeTakeover(old, user)
-	}
-}
-
-func (t *transition) checkJustInTimeTakeover(old, user object) {
-	t.succeeded["takeover by SCIM"]++
-	hadGroups := len(t.before.filterResources("group", isFromSignIn, hasMember(old.id()))) > 0
-	linksOf := func(o *observation) int { return len(o.filterResources("link", fieldIs("user", old.id()))) }
-	switch {
-	case isRemoved(old):
-		t.fail(leavers, "SCIM took over an inactive user", "%s", t.describe(old))
-	case hadGroups && !t.isTakeoverAllowed:
-		t.fail(signInGroups, "SCIM ended groups from sign-ins without an owner's consent", "%s", t.describe(old))
-	case linksOf(t.before) != linksOf(t.after), isActive(user) && !hadGroups && hasMoreAccess(old, user):
-		t.fail(noLockOut, "a user lost a link or a role in a takeover", "%s, then %s", mustEncodeJSON(old), mustEncodeJSON(user))
-	}
-}
-
 // followedFields lists the fields of a user that a sign-in can change.
 var followedFields = []string{"user_name", "display_name", "emails", "attributes", "invitation"}
 

@@ -5,8 +5,8 @@ import "slices"
 // A leaver is a person whose user the identity provider has deactivated or deleted.
 type leaver struct {
 	user object // as it was before the removal
-	// spared holds the IDs of other users through which the person may have access: those that were already active, and
-	// those that a caller has selected since.
+	// spared holds the IDs of other users through which the person may have access: their own that were already active, and
+	// those that a caller has selected since. checkTakeover forbids a SCIM create to leave such a user behind.
 	spared map[string]bool
 }
 
@@ -17,8 +17,10 @@ func (t *transition) checkLeavers() {
 			continue
 		}
 		l := &leaver{user: user, spared: map[string]bool{}}
-		for _, other := range t.before.filterResources("user", isActiveAtSource) {
-			l.spared[other.id()] = true
+		for _, p := range t.holders[user.id()] {
+			for _, other := range t.before.filterResources("user", isActiveAtSource, t.belongsTo(p)) {
+				l.spared[other.id()] = true
+			}
 		}
 		t.leavers[user.id()] = l
 	}

@@ -112,6 +112,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkSignIn()
 		t.recordHold()
 		t.checkTakeover()
+		t.recordDeletionsBySCIM()
 		t.checkOwnerChanges()
 		t.updateIdentities()
 		t.checkRestrictions()

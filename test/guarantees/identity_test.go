@@ -13,10 +13,15 @@ type identityModel struct {
 	holders   map[string][]*person
 	accounts  map[string][]*knownAccount
 	everNamed map[string]map[string]bool // all current and former names, addresses and external IDs
+
+	deletedBySCIM map[string]bool
 }
 
 func newIdentityModel() identityModel {
-	return identityModel{holders: map[string][]*person{}, accounts: map[string][]*knownAccount{}, everNamed: map[string]map[string]bool{}}
+	return identityModel{
+		holders: map[string][]*person{}, accounts: map[string][]*knownAccount{}, everNamed: map[string]map[string]bool{},
+		deletedBySCIM: map[string]bool{},
+	}
 }
 
 // A knownAccount is an account that has signed in as a user, or that an owner has linked.

@@ -461,8 +461,11 @@ func (sc *stepContext) allowAccount() {
 // allowTakeover checks that the preview names everybody who would lose groups, and then lets SCIM take one of them over.
 func (sc *stepContext) allowTakeover() {
 	predicted := sc.runPreview(do.AllowTakeover.Spec, object{"dry_run": true})
-	affected := sc.now.filterResources("user", fieldIs("source", "jit"), isActiveAtSource, func(user object) bool {
-		return len(sc.now.filterResources("group", isFromSignIn, hasMember(user.id()))) > 0
+	listed := predicted.decodeJSON().getObjects("users")
+	affected := sc.now.filterResources("user", func(user object) bool {
+		// An import may have only matched an invited user, who then still counts as invited.
+		wasMatched := sc.importedUsers[user.id()] && user["source"] == "invited" && slices.ContainsFunc(listed, fieldIs("user", user.id()))
+		return (sc.awaitsTakeover(user) || wasMatched) && len(sc.now.filterResources("group", isFromSignIn, hasMember(user.id()))) > 0
 	})
 	if predicted.isSuccess() && predicted.decodeJSON().getInt("count") != len(affected) {
 		sc.fail(previews, "the preview of a takeover lists other users", "%s %s", predicted.body, sc.describe(affected...))

@@ -307,7 +307,6 @@ func TestLifeStories_renameThroughANewRecordIsNotHeld(t *testing.T) {
 		c := newCompany(t, setup{isSAML: isSAML, scim: &okta})
 		ann := employAnn(c)
 		c.setActive(ann, false)
-		ann.user = ""
 		c.hire(marry(ann))
 		c.want(ann.user, c.account(ann))
 	}
