@@ -86,6 +86,10 @@ func (t *transition) checkLinksAfterTakeover(user object) {
 		return namesOf(user).has(value) || value != "" && value == user["external_id"]
 	}
 	for _, account := range t.accounts[user.id()] {
+		isDescribed := isSent(account.subject()) || isSent(account.address)
+		if account.state == retired && !isDescribed {
+			account.state = unlinked
+		}
 		if account.state != linked {
 			continue
 		}
@@ -94,13 +98,13 @@ func (t *transition) checkLinksAfterTakeover(user object) {
 			return a.issuer == account.issuer && a.person == account.person && slices.ContainsFunc(a.values(), isSent)
 		}
 		switch isKept := t.after.isLinkedAt(user, account.connection); {
-		case !isKept && (isSent(account.subject()) || isSent(account.address)):
+		case !isKept && isDescribed:
 			t.fail(noLockOut, "a user lost their own account in a takeover", "%s", t.describe(user))
 		case isKept && !slices.ContainsFunc(t.accounts[user.id()], mayBeDescribed):
 			t.fail(rightPerson, "an account that SCIM does not describe outlasted a takeover", "%s", t.describe(user))
 		case !isKept:
 			t.succeeded["link ended by a takeover"]++
-			account.state = retired
+			account.state = unlinked
 		}
 	}
 }
