@@ -139,6 +139,9 @@ func TestSyncFailure_namesManuallyManagedUserAndOffersConversion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+			if c.method == "POST" { // SCIM would take over an active user.
+				f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "PATCH", Path: f.Path + "/users/" + f.Params["user"], Body: `{"active":false}`})
+			}
 			_, token := createToken(f, "")
 			response := sendAndRecord(f, c.status, regiontest.AdminRequest{
 				Method: c.method, Path: "/scim/v2/" + string(f.ID) + strings.Replace(c.path, "ID", f.Params["user"], 1), Token: "Bearer " + token,
