@@ -7,6 +7,7 @@ import (
 	"domicile/admin/access"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/api"
 	"domicile/service/ledger"
 )
 
@@ -55,7 +56,12 @@ func (p *Preview) CompareAccess(organization string) access.Difference {
 
 // CountUsersLockedOut returns the number of an organization's users who can no longer sign in.
 func (p *Preview) CountUsersLockedOut(organization string) int {
-	return p.Service.connections.CompareSignInAccess(p.sandbox, directory.OrganizationID(organization)).LockedOut
+	return p.CompareSignInAccess(organization).LockedOut
+}
+
+// CompareSignInAccess returns who is locked out of an organization, and how many sessions and agent grants end or get shorter.
+func (p *Preview) CompareSignInAccess(organization string) api.SignInPreview {
+	return p.Service.connections.CompareSignInAccess(p.sandbox, directory.OrganizationID(organization))
 }
 
 // CountEndedAgents returns the number of agent grants that have ended in an organization, or in the region if none is given.

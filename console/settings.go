@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 
+	"domicile/admin"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -55,24 +56,49 @@ func showSettings(req *Request) (any, error) {
 	}, err
 }
 
-// saveSettings saves the settings. If the change makes single sign-on mandatory, it asks for confirmation first,
-// because users could be locked out. It also asks if shorter sessions end the agents of users without directory sync.
+// saveSettings saves the settings. It asks first if they make single sign-on mandatory, because users could be locked out, or if they
+// end or shorten sessions or agent grants.
 func saveSettings(req *Request) (Result, error) {
 	save := func(req *Request) (Result, error) {
 		result, err := newFormAction(api.Do.UpdateOrganization, Result{Text: "Saved."})(req)
 		return result, req.withAllBreakGlassErrors(err)
 	}
-	if !slices.Contains(req.filterEditedFields(req.Form)["sign_in.require_sso"], "true") {
+	edited := req.filterEditedFields(req.Form)
+	requiresSSO := slices.Contains(edited["sign_in.require_sso"], "true")
+	if req.Form.Has("sure") || !requiresSSO && !edited.Has("sign_in.session_lifetime") && !edited.Has("sign_in.session_idle") {
 		return withConfirmationIfAgentsEnd(save)(req)
 	}
-	preview, err := previewSignInChange(req, api.SignInTrial{RequireSSO: true})
+	var preview api.SignInPreview
+	others, err := previewImpact(req, save, func(req *Request, p *admin.Preview) *impact {
+		preview = p.CompareSignInAccess(req.Organization.ID)
+		return new(impact).
+			add(req, "%d sessions will end sooner.", preview.SessionsShortened).
+			add(req, "%d agents will lose access.", preview.AgentsEnded).
+			add(req, "%d agents will lose access sooner.", preview.AgentsShortened)
+	})
 	if err != nil {
 		return Result{}, err
 	}
-	return withEndedAgents(withConfirmation(confirmPrompt{
-		Title:   "Require single sign-on?",
-		Text:    "Invited users whose email address belongs to one of your domains will have to sign in through your identity provider.",
-		Preview: preview,
-		Button:  "Require",
-	}, save))(req)
+	prompt := shortenSessionsPrompt
+	if requiresSSO {
+		prompt = requireSSOPrompt
+	}
+	if prompt.Preview = &preview; len(others.Sentences) > 0 {
+		prompt.Impact = others
+	}
+	if !requiresSSO && prompt.Impact == nil && preview.Sessions == 0 {
+		return save(req)
+	}
+	return req.askToConfirm(prompt), nil
 }
+
+var (
+	requireSSOPrompt = confirmPrompt{
+		Title: "Require single sign-on?", Button: "Require",
+		Text: "Invited users whose email address belongs to one of your domains will have to sign in through your identity provider.",
+	}
+	shortenSessionsPrompt = confirmPrompt{
+		Title: "Shorten open sessions?", Button: "Save",
+		Text: "The new limits also apply to everyone who is signed in now, counted from their sign-in. Raising them again extends no session.",
+	}
+)

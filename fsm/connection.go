@@ -152,7 +152,11 @@ func writeConnection(tx *txn, o *state.Organization, old, next *directory.Connec
 		tx.updateSignInGroups(o, old, next)
 	}
 	servers := o.DomainServers()
+	startsRequiringSSO := o.Record().SignIn.RequireSSO && next.Enabled && !o.HasEnabledConnection()
 	tx.state.PutConnection(o, next)
+	if startsRequiringSSO {
+		tx.enforceSignInPolicy()
+	}
 	if old == nil || !old.HasSameClient(next) {
 		tx.state.RecordSuccession(o, old, next)
 	}

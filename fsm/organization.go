@@ -121,6 +121,9 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 	emitEventsForAffectedUsers(tx, old, next)
 	endSessionsForRemovedEmails(tx, old, next)
+	if tightensSignInPolicy(old, next) {
+		tx.enforceSignInPolicy()
+	}
 	sendEnrollmentLinks(tx, old, next)
 	if !slices.Equal(old.BreakGlass, next.BreakGlass) {
 		tx.enqueueMessage(directory.Message{

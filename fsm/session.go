@@ -140,6 +140,9 @@ func (tx *txn) createSession(
 		session = session.Truncate()
 		session.Seq = tx.seq
 	}
+	if tx.state.Level() >= levels.V0_43 {
+		session = o.Record().SignIn.Limit(session) // The policy may have changed since the service read it.
+	}
 	state.Sessions.Put(o, &session)
 	tx.state.DropInvitation(o, user.ID)
 	o.EndAbsence(user.ID)

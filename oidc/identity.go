@@ -59,7 +59,7 @@ type authentication struct {
 	methods       []string // amr claim (authentication methods)
 	context       string   // acr claim (authentication context class)
 	authTime      int64    // auth_time in Unix seconds; 0 if absent
-	sessionExpiry int64    // latest time at which the IdP session ends (session_expiry claim), in Unix seconds; 0 if absent
+	sessionExpiry int64    // latest time at which the IdP session ends (session_expiry or SessionNotOnOrAfter), in Unix seconds; 0 if absent
 }
 
 func authenticationFromClaims(claims claimSet) authentication {

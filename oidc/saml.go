@@ -200,6 +200,9 @@ func (s *Service) authenticateSAML(
 	id.context, id.authTime = assertion.Context, max(authenticated.Unix(), 0)
 	id.assertion, id.assertionExpiry = replayKey("saml assertion", connection.ID, assertion.ID), assertion.UsableUntil
 	id.signers = assertion.Signers
+	if !assertion.SessionEnds.IsZero() {
+		id.sessionExpiry = assertion.SessionEnds.Unix()
+	}
 	if name := connection.Groups.Name; name != "" {
 		values, sent := assertion.Groups(name)
 		id.groups = newGroupList(connection, values, sent, assertion.HasGroupOverage())

@@ -2,6 +2,9 @@ package connection
 
 import (
 	"context"
+	"fmt"
+	"iter"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -74,8 +77,8 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	switch in {
 	case api.SignInTrial{}:
 		err = singleChangeRequiredError()
-	case api.SignInTrial{RequireSSO: true}:
-		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, `{"sign_in":{"require_sso":true}}`)
+	case api.SignInTrial{RequireSSO: in.RequireSSO, SessionLifetime: in.SessionLifetime, SessionIdle: in.SessionIdle}:
+		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, buildPolicyPatch(in))
 	case api.SignInTrial{Suspended: true}:
 		_, err = s.deps.ChangeOrganization(ctx, svc.Ledger, call, `{"suspended":true}`)
 	case api.SignInTrial{Disable: in.Disable}:
@@ -96,27 +99,40 @@ func (s *Service) previewSignIn(ctx context.Context, call api.Call, in api.SignI
 	return s.CompareSignInAccess(sandbox.Sandbox, directory.OrganizationID(call.Organization)), nil
 }
 
+// buildPolicyPatch returns the patch of an organization that sets the trial's fields of the sign-in policy, and keeps the others.
+func buildPolicyPatch(in api.SignInTrial) string {
+	var fields []string
+	if in.RequireSSO {
+		fields = append(fields, `"require_sso":true`)
+	}
+	if in.SessionLifetime != 0 {
+		fields = append(fields, fmt.Sprintf(`"session_lifetime":%d`, in.SessionLifetime))
+	}
+	if in.SessionIdle != 0 {
+		fields = append(fields, fmt.Sprintf(`"session_idle":%d`, in.SessionIdle))
+	}
+	return `{"sign_in":{` + strings.Join(fields, ",") + `}}`
+}
+
 func singleChangeRequiredError() error {
 	return directory.Errorf(directory.KindInvalid, "",
-		"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended")
+		"specify exactly one of disable_request, disable_connection, delete_domain or suspended, or any of require_sso, session_lifetime and session_idle")
 }
 
 // CompareSignInAccess returns the users whom the changes in a sandbox sign out or lock out. The organization must exist.
 func (s *Service) CompareSignInAccess(sandbox *ledger.Sandbox, id directory.OrganizationID) api.SignInPreview {
 	current, changed := sandbox.Original(), sandbox.Current()
 	before, _ := current.Organization(id)
-	after, _ := changed.Organization(id)
 	now := directory.Time(s.deps.Now().UnixMicro())
 	preview := api.SignInPreview{LastSignIn: LastSignInTime(before).UTCOrNil()}
+	preview.AgentsEnded, preview.AgentsShortened = compareSessions(before.AgentGrants(), changed, now)
 	for user := range before.AllUsers() {
 		person := api.LockedPerson{
 			ID: string(user.ID), UserName: user.UserName, Locked: s.deps.LocksOut(current, changed, id, user, now),
 		}
-		for session := range before.BrowserSessionsOf(user.Number) {
-			if !hasSession(after, session) {
-				person.Sessions++
-			}
-		}
+		var shortened int
+		person.Sessions, shortened = compareSessions(before.BrowserSessionsOf(user.Number), changed, now)
+		preview.SessionsShortened += shortened
 		if !person.Locked && person.Sessions == 0 {
 			continue
 		}
@@ -131,11 +147,16 @@ func (s *Service) CompareSignInAccess(sandbox *ledger.Sandbox, id directory.Orga
 	return preview
 }
 
-func hasSession(o *state.Organization, session *directory.Session) bool {
-	for other := range o.SessionsOf(session.UserNumber) {
-		if other.ID == session.ID {
-			return true
+// compareSessions counts the unexpired sessions that have ended in a changed view, and those that have lower limits there.
+func compareSessions(sessions iter.Seq[*directory.Session], changed *state.View, now directory.Time) (ended, shortened int) {
+	for session := range sessions {
+		switch next, exists := changed.Session(session.Hash); {
+		case session.Expired(now):
+		case !exists || next.Expired(now):
+			ended++
+		case next.Expires != session.Expires || next.Idle != session.Idle:
+			shortened++
 		}
 	}
-	return false
+	return ended, shortened
 }

@@ -18,6 +18,9 @@ func deactivatesOrAdoptsUser(p Payload) bool {
 
 func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory.SCIMOff }
 
+// findsDomainRecord reports whether a check may verify a domain, which ends sessions if single sign-on is required.
+func findsDomainRecord(p Payload) bool { return p.(*CheckDomain).Found }
+
 func removesMembers(p Payload) bool {
 	update := p.(*UpdateGroup)
 	return update.Mode == MembersReplace || len(update.Remove) > 0 || update.Staged != (directory.ChangeID{})

@@ -16,7 +16,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindStageMembers, command.KindRemindSCIMSecret,
 	command.KindAppendSyncLog, command.KindMarkNotified, command.KindRestoreUser, command.KindRenameUsers,
 	command.KindPutConnectionRequest,
-	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindCheckDomain, command.KindTouchSessions,
+	command.KindDeleteConnectionRequest, command.KindPutDomain, command.KindTouchSessions,
 	command.KindCountAttempt,
 	command.KindPutPasskey, command.KindPutProvider, command.KindPutSigningKey,
 	command.KindJoinSession, command.KindRotateRefresh,
@@ -65,6 +65,7 @@ func TestCommand_RevokesAccess(t *testing.T) {
 		{"a first sign-in", &command.OpenSession{}, false},
 		{"a sign-in that retires a link", &command.OpenSession{Link: command.LinkUpdate{Retires: []string{"a"}}}, true},
 		{"a first local sign-in", &command.OpenLocalSession{}, false},
+		{"a missing DNS record", &command.CheckDomain{}, false},
 		{"replaced members", &command.UpdateGroup{Mode: command.MembersReplace}, true},
 	} {
 		if got := (&command.Command{Payload: c.payload}).RevokesAccess(); got != c.want {

@@ -61,7 +61,7 @@ var table = [...]kindInfo{
 	KindStepConnectionRequest:   {"step_request", levels.V0_2, alwaysRevokes, newPayload[StepConnectionRequest]},
 	KindDeleteConnectionRequest: {"delete_request", levels.V0_2, neverRevokes, newPayload[DeleteConnectionRequest]},
 	KindPutDomain:               {"put_domain", levels.V0_2, neverRevokes, newPayload[PutDomain]},
-	KindCheckDomain:             {"look_domain", levels.V0_2, neverRevokes, newPayload[CheckDomain]},
+	KindCheckDomain:             {"look_domain", levels.V0_2, findsDomainRecord, newPayload[CheckDomain]},
 	KindDeleteDomain:            {"delete_domain", levels.V0_2, alwaysRevokes, newPayload[DeleteDomain]},
 	KindEndSessions:             {"end_sessions", levels.V0_2, alwaysRevokes, newPayload[EndSessions]},
 	KindTouchSessions:           {"touch_sessions", levels.V0_2, neverRevokes, newPayload[TouchSessions]},

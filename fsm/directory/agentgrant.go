@@ -53,7 +53,7 @@ func (o *Organization) AgentLifetimes(a *Application, isManagedBySync bool) (idl
 	return applyLimit(idle, o.SignIn.SessionIdle), min(lifetime, o.SignIn.Lifetime())
 }
 
-// WithinLifetimes returns a copy of an agent grant's session that obeys the given limits. It never extends the session.
+// WithinLifetimes returns a copy of a session that obeys the given limits. It never extends the session.
 func (s Session) WithinLifetimes(idle, lifetime Time) Session {
 	s.Idle, s.Expires = applyLimit(idle, s.Idle), applyLimit(s.Created+lifetime, s.Expires)
 	return s

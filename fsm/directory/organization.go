@@ -119,6 +119,15 @@ func (p SignInPolicy) Lifetime() Time {
 	return p.SessionLifetime
 }
 
+// Limit returns a copy of a session that obeys the policy's lifetime and idle timeout. It never extends the session. Agent grants and
+// break-glass sessions have limits of their own.
+func (p SignInPolicy) Limit(s Session) Session {
+	if s.IsAgentGrant() || s.Kind == SessionBreakGlass {
+		return s
+	}
+	return s.WithinLifetimes(cmp.Or(p.SessionIdle, s.Idle), p.Lifetime())
+}
+
 // Validate checks that the session lifetime and idle timeout, if set, are between one minute and 30 days.
 func (p SignInPolicy) Validate() error {
 	const minDuration, maxDuration = Time(60_000_000), 30 * day

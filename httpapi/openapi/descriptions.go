@@ -310,7 +310,7 @@ var schemaDescriptions = map[string]string{
 	"SignInPolicy":              "The organization's sign-in and session settings. Omitted fields are left unchanged.",
 	"SignInPreview":             "How a change to the sign-in settings would affect users.",
 	"SignInRow":                 "A successful or refused sign-in.",
-	"SignInTrial":               "The change to preview. Set exactly one field.",
+	"SignInTrial":               "The change to preview. Set exactly one field, or any of require_sso, session_lifetime and session_idle.",
 	"SkippedHold":               "A held sign-in that a HoldsAnswer leaves open.",
 	"SuspectLink":               "A link that may let someone sign in as another person's user, or whose next sign-in may be held.",
 	"SuspectLinks":              "A page of the identity links that contradict other stored data.",

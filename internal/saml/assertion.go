@@ -21,6 +21,7 @@ type Assertion struct {
 	NameIDFormat  string
 	NameQualifier string
 	Authenticated time.Time // when the user authenticated at the identity provider
+	SessionEnds   time.Time // when the browser's session must end; zero if the identity provider sets no limit that counts
 	Context       string    // authentication context class
 	Attributes    []Attribute
 	Signers       []string // the connection's certificates that verified the response or the assertion, in DER format

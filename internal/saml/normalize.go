@@ -63,7 +63,7 @@ func normalize(root *etree.Element) {
 	case "Assertion":
 		renameChild(root, "Advice", hiddenAdvice)
 		for _, statement := range root.SelectElements("AuthnStatement") {
-			statement.RemoveAttr("SessionNotOnOrAfter") // the organization's settings decide when a session ends
+			hideSessionEnd(statement)
 		}
 		renameKnownConditions(findChild(root, assertionNamespace, "Conditions"))
 	}

@@ -57,7 +57,7 @@ func (sp *ServiceProvider) verifyContent(r *Response, requestID string) (*Assert
 	}
 	verified.AttributeStatements = append(verified.AttributeStatements, crewjam.AttributeStatement{Attributes: v.attributes})
 	assertion := newAssertion(verified, statement, r.encrypted)
-	assertion.Signers = v.signers
+	assertion.Signers, assertion.SessionEnds = v.signers, findSessionEnd(verified, sp.Now)
 	return assertion, nil
 }
 

@@ -121,6 +121,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkRevocations()
 		t.checkErasure()
 		t.checkAgents()
+		t.checkSignInPolicy()
 		t.checkSignInGroups()
 		t.checkOverrides()
 		o.deletedWithoutCopy = false

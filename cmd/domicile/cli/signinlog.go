@@ -49,7 +49,8 @@ func newSignInGetCommand(t *target) *cobra.Command {
 func newSignInPreviewCommand(t *target) *cobra.Command {
 	return newShowCommand(resource[api.SignInPreview]{target: t, extraRows: unlistedUsersRow}, "preview", api.Do.PreviewSignIn,
 		"Preview who would be signed out or locked out by a change",
-		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --delete-domain acme.example")
+		"domicile sign-in preview acme --require-sso", "domicile sign-in preview acme --session-lifetime 1h",
+		"domicile sign-in preview acme --delete-domain acme.example")
 }
 
 // unlistedUsersRow returns a row that says that a preview lists only some of its users, or nothing if it lists all of them.

@@ -108,7 +108,7 @@ func TestConsole_managesDirectorySync(t *testing.T) {
 		}
 	}
 	// Saving one settings form does not change the settings on other forms.
-	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}})
+	send("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"3600"}, "sure": {"true"}})
 	send("/settings", url.Values{"do": {"save"}, "phone.may_change": {"false", "true"}, "phone.must_confirm": {"false"}})
 	got := env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path})
 	if policy, phone := got["sign_in"].(map[string]any), got["phone"].(map[string]any); policy["session_lifetime"] != 3600.0 ||

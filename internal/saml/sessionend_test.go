@@ -1,0 +1,51 @@
+package saml_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/beevik/etree"
+
+	"domicile/internal/saml/samltest"
+)
+
+func TestVerify_readsTheEarliestSessionEndThatIsFarEnoughAhead(t *testing.T) {
+	for name, c := range map[string]struct {
+		ends []time.Duration // one for each statement, from now
+		want time.Duration   // 0 for no limit
+	}{
+		"in an hour":          {[]time.Duration{time.Hour}, time.Hour},
+		"in 15 minutes":       {[]time.Duration{15 * time.Minute}, 15 * time.Minute},
+		"in under 15 minutes": {[]time.Duration{15*time.Minute - time.Second}, 0},
+		"in the past":         {[]time.Duration{-time.Hour}, 0},
+		"several statements":  {[]time.Duration{8 * time.Hour, time.Minute, 2 * time.Hour}, 2 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
+				got := f.mustVerify(protect, editAssertion(func(a *etree.Element) {
+					template := a.RemoveChild(a.SelectElement("AuthnStatement")).(*etree.Element)
+					for _, end := range c.ends {
+						statement := template.Copy()
+						statement.CreateAttr("SessionNotOnOrAfter", f.sp.Now.Add(end).Format(time.RFC3339Nano))
+						a.AddChild(statement)
+					}
+				}))
+				if got.SessionEnds.IsZero() != (c.want == 0) || c.want != 0 && got.SessionEnds.Sub(f.sp.Now).Round(time.Second) != c.want {
+					t.Errorf("the session ends at %v, and it is %v", got.SessionEnds, f.sp.Now)
+				}
+			})
+		})
+	}
+}
+
+func TestVerify_takesNoSessionEndFromOtherValues(t *testing.T) {
+	for attribute, value := range map[string]string{"SessionNotOnOrAfter": "tomorrow", "SessionIndex": "2100-01-01T00:00:00Z"} {
+		t.Run(attribute, func(t *testing.T) {
+			forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
+				if got := f.mustVerify(protect, editAssertion(setAttribute("AuthnStatement", attribute, value))); !got.SessionEnds.IsZero() {
+					t.Errorf("the session ends at %v", got.SessionEnds)
+				}
+			})
+		})
+	}
+}
