@@ -139,6 +139,8 @@ func (s *Service) userOperations() []api.Handler {
 		api.Bind(do.PutReferenceIds, s.putReferenceIDs),
 		api.Bind(do.ListCredentials, s.listCredentials),
 		api.Bind(do.DeleteCredentials, s.deleteCredentials),
+		api.Bind(do.ListBreakGlassAccounts, s.listBreakGlassAccounts),
+		api.Bind(do.ClearBreakGlassMark, s.clearBreakGlassMark),
 		api.Bind(do.DeleteGroup, ledger.WithOrganization(s.Ledger, s.deleteGroup)),
 		api.Bind(do.ListRolesToGive, s.listRoles),
 		api.Bind(do.ListSignIns, s.listSignIns),

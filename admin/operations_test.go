@@ -39,6 +39,7 @@ var operationsByAuthority = map[api.Authority]string{
 		createScimClient listScimClients getScimClient deleteScimClient approveScimClient
 		rotateScimClientSecret finishScimClientRotation putSchema listSchemas getSchema deleteSchema eraseUser
 		listCredentials deleteCredentials mailSetup listSyncLog getSyncRow replaySyncRow dryRunScim listAudit saveAudit saveSignIns saveSyncLog
+		listBreakGlassAccounts clearBreakGlassMark
 		listSignIns getSignIn previewSignIn listSessions endAllSessions listLosses getLoss restoreLoss endLossRestoration endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
 		getReplacement startReplacement endReplacement startHandover listLeftovers removeLeftover moveLeftoverMappings

@@ -141,6 +141,7 @@ var auditEvents = map[string]string{
 	"backup.taken":                       "{actor} created a backup",
 	"brand.changed":                      "{actor} changed the brand of {subject}",
 	"brand.deleted":                      "{actor} removed the brand of {subject}",
+	"break_glass.mark_cleared":           "{actor} kept the break-glass account {subject} after a user with its address had lost access",
 	"client.created":                     "{actor} created the OAuth client {subject}",
 	"client.secret_created":              "{actor} created a new secret for the OAuth client {subject}",
 	"client.secret_revoked":              "{actor} revoked the previous secret of the OAuth client {subject}",

@@ -83,6 +83,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},
 		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
 		{api.Do.GetReplacement, l.checkReplacement},
+		{api.Do.ListBreakGlassAccounts, l.checkBreakGlassMarks},
 	} {
 		if check.requires.Allows(req.Caller) {
 			err = cmp.Or(err, check.run())
@@ -285,7 +286,7 @@ func (l *attentionList) checkLockout(organization *api.Organization) error {
 		return err
 	}
 	text := "If your identity provider fails, no owner will be able to sign in."
-	if len(organization.BreakGlass) > 0 {
+	if len(organization.BreakGlass) > 0 && !slices.ContainsFunc(known, breakGlassAddress.IsStopped) {
 		text = "The break-glass account is not set up yet. If your identity provider fails, no one will be able to sign in."
 	}
 	l.add(warning, "docs/customers/passkeys.md#set-up", text).
@@ -294,7 +295,9 @@ func (l *attentionList) checkLockout(organization *api.Organization) error {
 }
 
 // canSignIn reports whether an account has credentials. If that is unknown, it assumes so to avoid a false alarm.
-func canSignIn(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown }
+func canSignIn(a breakGlassAddress) bool {
+	return !a.IsStopped() && (a.HasCredentials || !a.CredentialsKnown)
+}
 
 // breakGlassURL returns the page on which to add a break-glass account, or to send an existing one its enrollment link.
 func breakGlassURL(req *Request, addresses []string) string {

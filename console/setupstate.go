@@ -369,7 +369,7 @@ func (s *setupState) waitForGroups() string {
 }
 
 func (s *setupState) hasBreakGlass() bool {
-	return slices.ContainsFunc(s.BreakGlass, func(a breakGlassAddress) bool { return a.HasCredentials || !a.CredentialsKnown })
+	return slices.ContainsFunc(s.BreakGlass, canSignIn)
 }
 
 func (s *setupState) waitForBreakGlass() string { return waitIf(len(s.BreakGlass) > 0, waitsForHolder) }

@@ -22,6 +22,7 @@ var signInPages = []Page{
 			"algorithm": newFormAction(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
 				"connection"),
 			"mail-setup": sendEnrollmentLink,
+			"clear-mark": clearBreakGlassMark,
 			"stop-requiring": newButtonAction(api.Do.StopRequiringSSO, Result{
 				Text: "Invited users can once again sign in with an emailed code or a passkey.",
 			}),
@@ -98,14 +99,19 @@ func (d singleSignOnData) IsForNewConnection(request api.ConnectionRequest) bool
 // sign in and fix single sign-on even if the identity provider is failing.
 type breakGlassAddress struct {
 	Email            string
-	CredentialsKnown bool // false if the caller may not list credentials, in which case HasCredentials is meaningless
-	HasCredentials   bool // the account has a passkey or recovery codes
+	CredentialsKnown bool   // false if the caller may not list credentials, in which case HasCredentials is meaningless
+	HasCredentials   bool   // the account has a passkey or recovery codes
+	MarkStatus       string // the status of an account that a leaver has marked; otherwise empty
+	ClearURL         string // the page that clears the mark
 }
 
 func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddress, error) {
 	all := collections.Map(addresses, func(address string) breakGlassAddress { return breakGlassAddress{Email: address} })
 	if len(addresses) == 0 || !api.Do.ListCredentials.Allows(req.Caller) {
 		return all, nil
+	}
+	if err := addBreakGlassStatuses(req, all); err != nil {
+		return nil, err
 	}
 	list, err := runOp(req, api.Do.ListCredentials, api.Paging{PageSize: 200})
 	for i := range all {

@@ -122,6 +122,7 @@ var handlers = map[command.Kind]applyFunc{
 	command.KindCountAttempt:            typedHandler(countAttempt),
 	command.KindPutPasskey:              orgHandler(putPasskey),
 	command.KindDeleteCredentials:       orgHandler(deleteCredentials),
+	command.KindClearBreakGlassMark:     orgHandler(clearBreakGlassMark),
 	command.KindPutSetupLink:            orgHandler(putEnrollmentLink),
 	command.KindDeletePasskey:           orgHandler(deletePasskey),
 	command.KindPutRecovery:             orgHandler(putRecoveryCodes),

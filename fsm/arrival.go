@@ -74,6 +74,7 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		o.MarkTestCopy()
 	}
 	tx.migrateArrival(o)
+	tx.markLeaversOfOlderArchive(a)
 	tx.state.Reseal(tx.organizationID, cmd.Secrets)
 	feed.EmitArrival(tx.state, o, feed.Cause{Seq: tx.seq, At: tx.now, Actor: tx.actor})
 	for webhook := range tx.state.WebhooksOf(tx.organizationID) {

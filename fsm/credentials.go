@@ -214,6 +214,9 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email",
 			"this email address has no account in the organization")
 	}
+	if o.IsBreakGlassStopped(email) {
+		return directory.Credentials{}, stoppedBreakGlassError()
+	}
 	if current, ok := o.Credentials(email); ok {
 		return *current, nil
 	}

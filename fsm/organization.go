@@ -198,6 +198,7 @@ func endSessionsForRemovedEmails(tx *txn, old, next *directory.Organization) {
 	for _, address := range append(slices.Clone(old.BreakGlass), old.RootEmail) {
 		tx.state.DeleteStaleCredentials(o, address)
 	}
+	dropMarksOfRemovedAccounts(o, old, next)
 	root, ok := o.RootUser()
 	if !ok {
 		return

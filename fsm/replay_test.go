@@ -264,6 +264,9 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},
 	{"replay_25_random", true, []string{"raise_level_25"}}, // has 400 random entries
+	{"replay_26_break_glass", false, []string{
+		"raise_level_26", "create_organization", "update_organization_6", "create_user", "delete_user_2", "clear_break_glass_mark",
+	}},
 	{"replay_26", false, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
 }
 

@@ -27,6 +27,7 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 		restrictions |= directory.Unconfirmed
 	}
 	next.SetStatus(next.IsActiveAtSource(), restrictions)
+	tx.updateBreakGlassMarks(o, old, next)
 	recordQuestionForFeed(o, old, next, directory.HoldSettled)
 }
 
@@ -72,6 +73,7 @@ func (tx *txn) setRestrictions(
 	next.SetStatus(old.IsActiveAtSource(), restrictions)
 	next.Modified, next.Version = tx.now, tx.seq
 	o.PutUser(old, &next)
+	tx.updateBreakGlassMarks(o, old, &next)
 	recordQuestionForFeed(o, old, &next, outcome)
 	if !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
@@ -181,6 +183,7 @@ func (tx *txn) splitUser(o *state.Organization, current, former *directory.User,
 	leaver.EmailUnverified = former.EmailUnverified
 	tx.restrict(o, nil, leaver)
 	tx.state.ExcludeFromGoogleSync(o, leaver)
+	tx.state.MarkBreakGlassAccounts(o, leaver)
 	retainDeletedUser(tx, o, leaver, nil)
 
 	// The deleted user needs another SCIM ID, in case an owner restores them.

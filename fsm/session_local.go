@@ -70,6 +70,9 @@ func chooseRootUserNameKey(o *state.Organization, id directory.ResourceID) strin
 func authorizeLocalSignIn(
 	tx *txn, o *state.Organization, cmd *command.OpenLocalSession,
 ) (directory.AccountKind, *directory.Error) {
+	if o.IsBreakGlassStopped(cmd.Email) {
+		return 0, stoppedBreakGlassError()
+	}
 	kind, user := o.AccountKind(cmd.Email)
 	if kind == directory.AccountRoot || kind == directory.AccountBreakGlass {
 		return kind, nil

@@ -45,12 +45,10 @@ func bypassesSSO(o *state.Organization, session *directory.Session) bool {
 	if session.Kind != directory.SessionLocal {
 		return false
 	}
-	switch user, _ := o.UserByNumber(session.UserNumber); user.Source {
-	case directory.SourceRoot:
-		return false
-	case directory.SourceInvited:
-		return o.RequiresSSO(user.UserNameKey)
-	default: // The user was converted after signing in, and may have another user name by now.
-		return o.RequiresSSO(cmp.Or(user.Email(), user.UserNameKey))
+	user, _ := o.UserByNumber(session.UserNumber)
+	address := user.UserNameKey
+	if user.Source != directory.SourceInvited || !looksLikeEmail(address) {
+		address = cmp.Or(user.Email(), address) // SCIM has had the user since the sign-in, and may have changed the user name.
 	}
+	return user.Source != directory.SourceRoot && o.RequiresSSO(address)
 }

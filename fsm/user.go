@@ -258,6 +258,7 @@ func (tx *txn) removeUser(o *state.Organization, user *directory.User, erase boo
 	touchParentGroups(tx, o, user.Number)
 	recordQuestionForFeed(o, user, nil, directory.HoldSettled)
 	tx.state.DeleteUser(o, user)
+	tx.state.MarkBreakGlassAccounts(o, user)
 	tx.releaseFormerNames(o, user)
 	if erase {
 		tx.state.EraseUser(o, user)

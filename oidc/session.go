@@ -77,6 +77,9 @@ func (s *Service) lookupSession(view *state.View, cookieValue string) (Principal
 	if !ok || !user.Active {
 		return Principal{}, false
 	}
+	if session.Kind == directory.SessionBreakGlass && o.IsBreakGlassStopped(session.Email) {
+		return Principal{}, false // The session began while the account's mark was ignored.
+	}
 	s.touchSession(session, now)
 	principal := Principal{Kind: session.Kind, User: user, Organization: o.Record(), Session: session}
 	if session.Kind == directory.SessionBreakGlass {

@@ -147,8 +147,12 @@ func (r *reporter) localAccountRows() (rows []accessreport.Row) {
 		}
 	}
 	for _, address := range r.o.Record().BreakGlass {
+		status := "active"
+		if r.o.IsBreakGlassStopped(address) {
+			status = directory.BreakGlassStopped.String()
+		}
 		rows = append(rows, accessreport.Row{
-			Kind: accessreport.KindBreakGlass, ID: address, Email: address, Status: "active", Permissions: "sign-in settings",
+			Kind: accessreport.KindBreakGlass, ID: address, Email: address, Status: status, Permissions: "sign-in settings",
 			Since: accessreport.Unknown, LastSignIn: formatTime(r.lastSignIns.OfBreakGlass(address), accessreport.Unknown),
 		})
 	}

@@ -30,7 +30,7 @@ var nonRevokingKinds = []command.Kind{
 	command.KindPutWebhook, command.KindDeleteWebhook, command.KindAckWebhook,
 	command.KindNoteNodes, command.KindAllowNode, command.KindKeepNode, command.KindEndQuiet,
 	command.KindNoteArchive, command.KindStagePart, command.KindDropParts, command.KindReseal,
-	command.KindCreateMachineClient,
+	command.KindCreateMachineClient, command.KindClearBreakGlassMark,
 	command.KindNoteRecovery,
 	command.KindTouchProviders, command.KindDropProviders, command.KindRecordRejections, command.KindMarkCredentialRetired,
 	command.KindConnectGoogle, command.KindSelectGoogle, command.KindRequestGoogleRun,

@@ -188,6 +188,8 @@ var table = [...]kindInfo{
 	KindOpenAssertedGrant: {"open_asserted_grant", levels.V0_42, neverRevokes, newPayload[OpenAssertedGrant]},
 	KindOpenAgentGrant:    {"open_agent_grant", levels.V0_42, neverRevokes, newPayload[OpenAgentGrant]},
 
+	KindClearBreakGlassMark: {"clear_break_glass_mark", levels.V0_43, neverRevokes, newPayload[ClearBreakGlassMark]},
+
 	KindRepairTime:   {"repair_time", levels.V0_42, alwaysRevokes, newPayload[RepairTime]},
 	KindNoteTimeJump: {"note_time_jump", levels.V0_42, neverRevokes, newPayload[NoteTimeJump]},
 

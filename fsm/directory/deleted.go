@@ -75,6 +75,7 @@ type Tombstone struct {
 
 	Blocks          []Block
 	RefusedAccounts []string // see RefusedAccountID
+	BreakGlassMarks []BreakGlassMark
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

@@ -30,6 +30,12 @@ func Credentials(f wire.Fields, c *directory.Credentials) {
 	wire.Uint(f, &c.Version)
 }
 
+func BreakGlassMark(f wire.Fields, m *directory.BreakGlassMark) {
+	f.Fixed(m.Address[:])
+	wire.Text(f, &m.User)
+	f.Bool(&m.IsAdvisory)
+}
+
 func AttemptCounter(f wire.Fields, a *directory.AttemptCounter) {
 	f.Fixed(a.Key[:])
 	wire.Int(f, &a.Tries)

@@ -35,6 +35,9 @@ type ArrivingOrganization struct {
 	archiveState *State
 }
 
+// Level returns the level of the ledger that wrote the archive.
+func (a *ArrivingOrganization) Level() uint64 { return a.archiveState.level }
+
 // maxArchiveSeq is the highest seq that an archive may have. The limit prevents an archive from exhausting the ledger's
 // sequence numbers, which must stay small enough to be represented exactly in JSON.
 const maxArchiveSeq = 1 << 52

@@ -112,6 +112,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkTokens(o)
 	c.checkConnections(o)
 	c.checkCredentials(o)
+	c.checkBreakGlassMarks(o)
 	c.checkSessions(o)
 	c.checkStagedChanges(o)
 	c.checkDeletedUsers(o)

@@ -274,6 +274,7 @@ var (
 		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
 		lastSignIns, signInCoverage,
 		replacements, claimBlocks,
+		breakGlassMarks,
 	}
 
 	lastParts = []snapshotPart{

@@ -103,7 +103,7 @@ var timeRules = map[byte]timeRule{
 	frameSettings: nil, frameQuiet: nil, frameFounded: nil, frameChecksum: nil, frameTimeCorrections: nil, frameKnownNode: nil,
 	frameApplication: nil, frameRole: nil, frameAPI: nil, frameGroup: nil, frameSchema: nil, frameLink: nil, frameTeam: nil, frameAccess: nil,
 	frameImported: nil, frameSCIMPath: nil, framePhone: nil, frameReference: nil, frameBrand: nil, frameMachineClient: nil,
-	frameTestCopy: nil, frameGoogleBinding: nil, frameClaimBlock: nil,
+	frameTestCopy: nil, frameGoogleBinding: nil, frameClaimBlock: nil, frameBreakGlassMark: nil,
 }
 
 // endFutureSessions ends the sessions that began or were used in the future, because their real age and idle time are unknown.

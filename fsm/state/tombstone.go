@@ -156,6 +156,9 @@ func (s *State) PutTombstone(o *Organization, roster *Roster, copyName string, f
 	for block := range blocks.all(o) {
 		t.Blocks = append(t.Blocks, *block)
 	}
+	for mark := range breakGlassMarks.all(o) {
+		t.BreakGlassMarks = append(t.BreakGlassMarks, *mark)
+	}
 	for account := range o.RefusedAccounts() {
 		t.RefusedAccounts = append(t.RefusedAccounts, account.ID)
 	}
@@ -205,6 +208,7 @@ func (s *State) DropRevokedCredentials(o *Organization, t *directory.Tombstone) 
 	}
 	o.dropGoogleConsent()
 	s.reapplyRefusals(o, t)
+	s.reapplyBreakGlassMarks(o, t)
 	MachineClients.deleteFunc(o, func(client *directory.MachineClient) bool { return !valid[client.SecretHash] })
 	Keys.deleteFunc(s, func(key *directory.Key) bool { return key.Organization == o.record.ID && !valid[key.Hash] })
 	for _, creds := range slices.Collect(o.AllCredentials()) {

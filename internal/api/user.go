@@ -20,9 +20,13 @@ type UserOperations struct {
 	ListCredentials   Operation[Paging, CredentialsList]              `call:"GET /organizations/:id/credentials" may:"owner people:read" doc:"List the credentials used to sign in without an identity provider" is:"refuses=404"`
 	DeleteCredentials Operation[None, None]                           `call:"DELETE /organizations/:id/credentials/:credentials" may:"owner people:write" doc:"Delete all credentials for an email address" more:"Deletes the passkeys and recovery codes for the email address, ends the associated sessions, and sends a notification email. Use this operation if a device is lost or recovery codes have leaked. Afterward, send a new enrollment link. Invited users can still sign in with a code sent by email."`
 	MailSetup         Operation[SetupMail, None]                      `call:"POST /organizations/:id/setup-mails" may:"owner people:write" doc:"Email an enrollment link for setting up a passkey" is:"refuses=429|503" more:"The recipient must be the root user, a break-glass account or an invited user. The link opens a page where the recipient can add a passkey and get recovery codes. The link can be used only once and expires after 24 hours."`
-	ListDeletedUsers  Operation[UserSearch, DeletedUsers]             `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
-	EraseUser         Operation[None, None]                           `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
-	RestoreUser       Operation[None, UserWithGroups]                 `call:"POST /organizations/:id/deleted-users/:user/restore" may:"administrator people:write" doc:"Restore a deleted user" is:"refuses=409"`
+
+	ListBreakGlassAccounts Operation[None, BreakGlassAccounts]            `call:"GET /organizations/:id/break-glass-accounts" may:"owner people:read" doc:"List the break-glass accounts, and whether they work"`
+	ClearBreakGlassMark    Operation[BreakGlassChoice, BreakGlassAccount] `call:"POST /organizations/:id/break-glass-accounts/clear-mark" may:"owner organizations:write" doc:"Let a leaver's break-glass account work again" is:"refuses=404" more:"The account's passkeys and recovery codes work again, whoever holds them. To give the address to somebody else, remove it from the organization's break_glass field, and add it again."`
+
+	ListDeletedUsers Operation[UserSearch, DeletedUsers] `call:"GET /organizations/:id/deleted-users" may:"administrator people:read" doc:"List the deleted users that can be restored, most recently deleted first"`
+	EraseUser        Operation[None, None]               `call:"DELETE /organizations/:id/deleted-users/:user" may:"owner people:write" doc:"Erase a deleted user permanently"`
+	RestoreUser      Operation[None, UserWithGroups]     `call:"POST /organizations/:id/deleted-users/:user/restore" may:"administrator people:write" doc:"Restore a deleted user" is:"refuses=409"`
 }
 
 // NewUser is a request to invite a user.

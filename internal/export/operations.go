@@ -30,6 +30,8 @@ var skipped = map[string]string{
 	api.Do.ListRetiredLinks.ID: "serves only to recognize people in this region; a user's own export has the data",
 	api.Do.ListSuspectLinks.ID: "the links are in links.json",
 
+	api.Do.ListBreakGlassAccounts.ID: "the addresses are in organization.json",
+
 	api.Do.SaveUsers.ID:              "returns the same users as CSV",
 	api.Do.SaveAccessReport.ID:       "summarizes users.json, keys.json and the logs for auditors",
 	api.Do.SaveSignedAccessReport.ID: "summarizes users.json, keys.json and the logs for auditors",

@@ -18,7 +18,7 @@ const minSessionLength = 15 * time.Minute
 var sessionEndPrefix = seal.NewID() + " "
 
 // hideSessionEnd moves a statement's SessionNotOnOrAfter into its SessionIndex, which we do not use otherwise. The library would
-// reject the whole assertion for a value that is past or unreadable.
+// reject the whole assertion for a value that is past.
 func hideSessionEnd(statement *etree.Element) {
 	if end := statement.RemoveAttr("SessionNotOnOrAfter"); end != nil {
 		statement.CreateAttr("SessionIndex", sessionEndPrefix+trimXMLSpace(end.Value))

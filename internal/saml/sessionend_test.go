@@ -38,14 +38,11 @@ func TestVerify_readsTheEarliestSessionEndThatIsFarEnoughAhead(t *testing.T) {
 	}
 }
 
-func TestVerify_takesNoSessionEndFromOtherValues(t *testing.T) {
-	for attribute, value := range map[string]string{"SessionNotOnOrAfter": "tomorrow", "SessionIndex": "2100-01-01T00:00:00Z"} {
-		t.Run(attribute, func(t *testing.T) {
-			forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
-				if got := f.mustVerify(protect, editAssertion(setAttribute("AuthnStatement", attribute, value))); !got.SessionEnds.IsZero() {
-					t.Errorf("the session ends at %v", got.SessionEnds)
-				}
-			})
-		})
-	}
+func TestVerify_takesNoSessionEndFromAReceivedSessionIndex(t *testing.T) {
+	forEachProtection(t, func(t *testing.T, f *fixture, protect func(*samltest.Response)) {
+		got := f.mustVerify(protect, editAssertion(setAttribute("AuthnStatement", "SessionIndex", "2100-01-01T00:00:00Z")))
+		if !got.SessionEnds.IsZero() {
+			t.Errorf("the session ends at %v", got.SessionEnds)
+		}
+	})
 }

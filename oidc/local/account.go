@@ -53,7 +53,7 @@ func CanSignIn(o *state.Organization, user *directory.User) bool {
 // findAccount is like findLocalAccount, but also returns users who must use the identity provider.
 func findAccount(o *state.Organization, email string) (account, bool) {
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && !user.Active {
+	if kind == directory.AccountNone || kind == directory.AccountInvited && !user.Active || o.IsBreakGlassStopped(email) {
 		return account{}, false
 	}
 	acct := account{kind: kind, organization: o.Record(), email: email, name: o.PersonalNameByEmail(email), orgState: o}

@@ -79,6 +79,10 @@ func (s *Service) MailSetup(ctx context.Context, call api.Call, in api.SetupMail
 	if !ok {
 		return none, directory.Errorf(directory.KindNotFound, "", "organization not found")
 	}
+	if o.IsBreakGlassStopped(normalizeEmail(in.Email)) {
+		return none, directory.Errorf(directory.KindInvalid, "email",
+			"this break-glass account has stopped, because a user with its address has lost access")
+	}
 	acct, ok := findAccount(o, normalizeEmail(in.Email))
 	if !ok || acct.requiresSSO() && acct.invitation == nil {
 		return none, directory.Errorf(directory.KindInvalid, "email",

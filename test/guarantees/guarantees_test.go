@@ -41,7 +41,7 @@ type stepKind struct {
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
-	transferSteps, tokenSteps, sessionSteps, policySteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
+	transferSteps, tokenSteps, sessionSteps, policySteps, breakGlassSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
 	assertionSteps, replacementSteps, agentSteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
@@ -255,6 +255,7 @@ var otherOperations = []string{
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 	"active user token", "active machine token", "token revocation",
 	"sign-in of the same user", "sign-in of another user", "sign-out", "session that a stricter policy ends",
+	"departure with a break-glass account",
 	"new SAML connection", "switch to SAML", "switch to OpenID Connect", "SAML sign-in",
 	"sign-in with changed groups", "sign-in with unchanged groups", "sign-in with missing groups",
 	"sign-in that keeps groups", "sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",

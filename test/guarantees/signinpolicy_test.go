@@ -20,7 +20,8 @@ var policySteps = []stepKind{{3, (*stepContext).tightenSignInPolicy}}
 func (sc *stepContext) openLocalSession(address, user string) (id, cookie string) {
 	token, hash := seal.MintToken("dom_" + sc.region.ID + "_session_")
 	session := seal.NewID()
-	sc.newSubstep().withActor(&actor{name: "browser"}).sendAndCheck("local sign-in", "sign in locally as "+address, nil, func() response {
+	by := &actor{name: "browser", mayChangeOwners: address == sc.rootEmail()}
+	sc.newSubstep().withActor(by).sendAndCheck("local sign-in", "sign in locally as "+address, nil, func() response {
 		result, err := sc.region.ledger.Propose(sc.t.Context(), command.Command{
 			Organization: directory.OrganizationID(sc.id), Actor: directory.ActorRegion, Payload: &command.OpenLocalSession{
 				ID: directory.SessionID(session), Hash: hash, Email: address, User: directory.ResourceID(cmp.Or(user, seal.NewID())),
@@ -40,7 +41,7 @@ func (sc *stepContext) openLocalSession(address, user string) (id, cookie string
 // tightenSignInPolicy opens sessions, and then changes the policy. The preview must have counted the sessions that end.
 func (sc *stepContext) tightenSignInPolicy() {
 	sc.newSubstep().withActor(operator).updateOrganization("sign_in.require_sso", object{"sign_in": object{"require_sso": false}})
-	if user := pick(sc, sc.now.filterResources("user", fieldIs("source", "invited"))...); user != nil {
+	if user := pick(sc, sc.now.filterResources("user", fieldIs("source", "invited"), isNamedByAddress)...); user != nil {
 		sc.openLocalSession(strings.ToLower(user.getString("user_name")), user.id())
 	}
 	sc.maybeSignIn(sc.pickPerson())
@@ -59,6 +60,9 @@ func (sc *stepContext) tightenSignInPolicy() {
 		sc.updateOrganization("sign_in", object{"sign_in": object{"session_lifetime": 0, "session_idle": 0}})
 	}
 }
+
+// isNamedByAddress reports whether a user can enter their user name on the sign-in page, which accepts only addresses.
+func isNamedByAddress(user object) bool { return strings.Contains(user.getString("user_name"), "@") }
 
 // checkSignInPolicy checks that no session exists that the organization's current policy forbids.
 func (t *transition) checkSignInPolicy() {

@@ -77,7 +77,7 @@ var resources = map[string]resource{
 	"Sessions":         {"sessions.md", "Sessions and sign-in log", "session, sign-in"},
 	"Sync log":         {"sync-log.md", "Sync log", "sync-log"},
 	"Teams":            {"teams.md", "Teams", "team"},
-	"Users":            {"users.md", "Users", "user, credentials"},
+	"Users":            {"users.md", "Users", "user, credentials, break-glass"},
 	"Webhooks":         {"webhooks.md", "Webhooks", "webhook"},
 }
 

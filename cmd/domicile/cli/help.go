@@ -13,7 +13,7 @@ var helpGroups = []struct{ task, commands string }{
 	{"Getting Started", "console context dev docs"},
 	{"Organization", "audit brand import move org setup-link"},
 	{"User and Team", "access-report explain group loss mapping role team user"},
-	{"Sign-in", "agent connection credentials domain hold link provider request session sign-in"},
+	{"Sign-in", "agent break-glass connection credentials domain hold link provider request session sign-in"},
 	{"Directory Sync", "directory-sync google schema scim-client simulate sync-log token"},
 	{"Application", "api app events key machine-client mirror webhook"},
 	{"Installation", "init pki region serve setup"},

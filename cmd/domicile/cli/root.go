@@ -29,6 +29,7 @@ func New(version string, others ...*cobra.Command) *cobra.Command {
 		newLinkCommand(),
 		newHoldCommand(),
 		newCredentialsCommand(),
+		newBreakGlassCommand(),
 		newAuditCommand(), newResidencyCommand(), newAccessReportCommand(),
 		newSignInCommand(),
 		newAppCommand(), newAPICommand(), newMachineClientCommand(),

@@ -57,7 +57,6 @@ func TestSessionLifetime_previewCountsWhatEndsAndWhatGetsShorter(t *testing.T) {
 	regiontest.WantMainText(t, question, "Shorten open sessions?", "3 sessions would end immediately.", "1 session will end sooner.")
 	f.SubmitAsOwner("/settings", regiontest.DefaultFormValues(t, question, "save"))
 	f.wantStatus(http.StatusUnauthorized, regiontest.AdminRequest{Method: "GET", Path: "/api/v1/session", Session: f.Member})
-	if saved := f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"86400"}}); saved.Status != http.StatusSeeOther {
-		t.Errorf("a longer lifetime is not saved without a question: %d", saved.Status)
-	}
+	saved := f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"86400"}})
+	regiontest.WantTexts(t, saved.Body, "Saved.")
 }

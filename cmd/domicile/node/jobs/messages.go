@@ -117,7 +117,9 @@ func (c emailComposer) composeEmails(view *state.View, m *directory.Message) []m
 	if slices.Contains(to, "") { // The root user's email address is empty if there is no root user. Notify the owners instead.
 		to = append(to, owners...)
 	}
-	to = slices.DeleteFunc(to, func(address string) bool { return address == "" })
+	to = slices.DeleteFunc(to, func(address string) bool {
+		return address == "" || o.IsBreakGlassStopped(address) && !slices.Contains(owners, address)
+	})
 	slices.Sort(to)
 	for _, address := range slices.Compact(to) {
 		email := mail.Message{

@@ -1,0 +1,170 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"domicile/fsm/directory"
+	"domicile/fsm/levels"
+	"domicile/fsm/record"
+	"domicile/fsm/tree"
+)
+
+// breakGlassMarks has a record for each break-glass account and each user with its address who has lost access.
+var breakGlassMarks = declareTable(table[*directory.BreakGlassMark]{
+	frame: frameBreakGlassMark, fields: record.BreakGlassMark,
+	order: func(a, b *directory.BreakGlassMark) bool {
+		return lessHash(a.Address, b.Address) || a.Address == b.Address && a.User < b.User
+	},
+
+	nothingToErase: "The table contains only IDs and hashes.",
+	lifeCycle:      lifeCycle{moved, notCopied, restored, deleted},
+})
+
+func (o *Organization) breakGlassHash(address string) directory.Hash {
+	return o.fingerprint("break-glass", address)
+}
+
+// BreakGlassMarks returns the marks of the break-glass account with a case-folded address.
+func (o *Organization) BreakGlassMarks(address string) []*directory.BreakGlassMark {
+	if breakGlassMarks.Count(o) == 0 {
+		return nil
+	}
+	hash := o.breakGlassHash(address)
+	return slices.Collect(tree.TakeWhile(breakGlassMarks.from(o, &directory.BreakGlassMark{Address: hash}),
+		func(m *directory.BreakGlassMark) bool { return m.Address == hash }))
+}
+
+// BreakGlassStatus derives the status of a break-glass account from its marks.
+func (o *Organization) BreakGlassStatus(address string) directory.BreakGlassStatus {
+	switch marks := o.BreakGlassMarks(address); {
+	case len(marks) == 0:
+		return directory.BreakGlassActive
+	case !slices.ContainsFunc(marks, func(m *directory.BreakGlassMark) bool { return !m.IsAdvisory }):
+		return directory.BreakGlassUnreviewed
+	case slices.ContainsFunc(marks, func(m *directory.BreakGlassMark) bool { return o.HasBlock(m.User) }), o.hasRootOrActiveOwner():
+		return directory.BreakGlassStopped
+	}
+	return directory.BreakGlassLastResort
+}
+
+// IsBreakGlassStopped reports whether a case-folded address belongs to a break-glass account that cannot be used.
+func (o *Organization) IsBreakGlassStopped(address string) bool {
+	return o.record.AccountKind(address) == directory.AccountBreakGlass && o.BreakGlassStatus(address) == directory.BreakGlassStopped
+}
+
+// hasRootOrActiveOwner counts an owner whose role has expired until the sweep, which errs on the side of refusing.
+func (o *Organization) hasRootOrActiveOwner() bool {
+	if o.record.RootEmail != "" {
+		return true
+	}
+	for user := range o.AllUsers() {
+		if !user.Active || user.Source == directory.SourceRoot {
+			continue
+		}
+		if _, isInvited := o.Invitation(user.ID); !isInvited && o.DeriveAccess(user, 0).Role == directory.RoleOwner {
+			return true
+		}
+	}
+	return false
+}
+
+// MarkBreakGlassAccounts marks the accounts at a user's user name and primary address, and ends their sessions and enrollment links.
+func (s *State) MarkBreakGlassAccounts(o *Organization, user *directory.User) {
+	if s.level < levels.V0_43 || user.Source == directory.SourceRoot {
+		return
+	}
+	for _, address := range o.record.BreakGlass {
+		if !user.HasEmailAddress(address) {
+			continue
+		}
+		o.putBreakGlassMark(address, user.ID, false)
+		if root, ok := o.RootUser(); ok {
+			s.DeleteSessionsOf(o, root.Number, func(session *directory.Session) bool {
+				return session.Kind == directory.SessionBreakGlass && session.Email == address
+			})
+		}
+		if creds, ok := o.Credentials(address); ok && len(creds.Links) > 0 {
+			next := *creds
+			next.Links = nil
+			s.PutCredentials(o, &next)
+		}
+	}
+}
+
+func (o *Organization) putBreakGlassMark(address string, user directory.ResourceID, isAdvisory bool) {
+	if len(o.BreakGlassMarks(address)) >= directory.MaxBreakGlassMarks && !o.HasBlock(user) {
+		user = ""
+	}
+	breakGlassMarks.Put(o, &directory.BreakGlassMark{
+		Address: o.breakGlassHash(address), User: directory.ResourceID(strings.Clone(string(user))), IsAdvisory: isAdvisory,
+	})
+}
+
+// ClearBreakGlassMarks deletes all marks of an account, and reports whether it had any.
+func (o *Organization) ClearBreakGlassMarks(address string) bool {
+	marks := o.BreakGlassMarks(address)
+	breakGlassMarks.deleteAll(o, slices.Values(marks))
+	return len(marks) > 0
+}
+
+// ClearBreakGlassMarksOf deletes the marks that a user has caused.
+func (o *Organization) ClearBreakGlassMarksOf(user directory.ResourceID) {
+	if breakGlassMarks.Count(o) > 0 {
+		breakGlassMarks.deleteFunc(o, func(m *directory.BreakGlassMark) bool { return m.User == user })
+	}
+}
+
+// MarkEarlierLeavers migrates an organization from before v0.43. It marks the break-glass accounts of blocked users. Those of other
+// leavers get an advisory mark, because the address may have passed to a colleague long ago.
+func (s *State) MarkEarlierLeavers(o *Organization) {
+	for _, address := range o.record.BreakGlass {
+		for _, user := range o.usersWithoutAccessAt(address) {
+			if !o.HasBlock(user.ID) {
+				o.putBreakGlassMark(address, user.ID, true)
+			}
+		}
+	}
+	s.markBlockedUsers(o)
+}
+
+func (s *State) markBlockedUsers(o *Organization) {
+	for block := range blocks.all(o) {
+		if user := o.UserIncludingDeleted(block.User); user != nil {
+			s.MarkBreakGlassAccounts(o, user)
+		}
+	}
+}
+
+// usersWithoutAccessAt returns the inactive and the deleted users who have an address as their user name or primary address.
+func (o *Organization) usersWithoutAccessAt(address string) []*directory.User {
+	users := slices.Collect(o.UsersByEmail(address))
+	if user, ok := o.UserByName(address); ok {
+		users = append(users, user)
+	}
+	users = slices.DeleteFunc(users, func(u *directory.User) bool { return u.Active })
+	for deleted := range o.DeletedUsersByName(address) {
+		users = append(users, deleted.User)
+	}
+	return slices.DeleteFunc(users, func(u *directory.User) bool { return !u.HasEmailAddress(address) })
+}
+
+// reapplyBreakGlassMarks gives an earlier copy of a deleted organization the marks that it had in the end. The tombstone of an earlier
+// release has only the blocks.
+func (s *State) reapplyBreakGlassMarks(o *Organization, t *directory.Tombstone) {
+	for _, mark := range t.BreakGlassMarks {
+		breakGlassMarks.Put(o, &mark)
+	}
+	breakGlassMarks.deleteFunc(o, func(m *directory.BreakGlassMark) bool { return !o.hasBreakGlassAccountOf(m) })
+	s.markBlockedUsers(o)
+}
+
+func (o *Organization) hasBreakGlassAccountOf(mark *directory.BreakGlassMark) bool {
+	return slices.ContainsFunc(o.record.BreakGlass, func(address string) bool { return o.breakGlassHash(address) == mark.Address })
+}
+
+func (c *checker) checkBreakGlassMarks(o *Organization) {
+	for mark := range breakGlassMarks.all(o) {
+		c.assert(o.hasBreakGlassAccountOf(mark), "user %s has marked a break-glass account that does not exist", mark.User)
+	}
+}

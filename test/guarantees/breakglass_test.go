@@ -1,0 +1,112 @@
+package guarantees
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/internal/api"
+	"domicile/oidc/oidctest"
+)
+
+// breakGlassSteps lists the steps in which a user holds a break-glass account.
+var breakGlassSteps = []stepKind{{3, (*stepContext).leaveWithBreakGlassAccount}}
+
+// leaveWithBreakGlassAccount gives a user a break-glass account, and lets them leave. The account must work exactly while the user has
+// access, or once an owner has kept it. Every organization of the test has a root user, so no mark may be ignored.
+func (sc *stepContext) leaveWithBreakGlassAccount() {
+	user := pick(sc, sc.now.filterResources("user", fieldIs("active", true), fieldIsNot("source", "root"))...)
+	address := strings.ToLower(primaryEmail(user))
+	if sc.now.sync != nil || address == "" || !sc.setBreakGlass(address) {
+		return
+	}
+	if len(sc.now.filterResources("user", fieldIs("source", "root"))) == 0 {
+		sc.openLocalSession(sc.rootEmail(), "") // The first sign-in creates the record that break-glass sessions belong to.
+	}
+	sc.leaveAndReturn(user, address)
+	sc.removeBreakGlassAccounts()
+}
+
+func (sc *stepContext) leaveAndReturn(user object, address string) {
+	_, cookie := sc.openLocalSession(address, "")
+	if !sc.isSignedIn(cookie) {
+		sc.fail(availability, "a new break-glass account cannot sign in", "%s", address)
+	}
+	if s := sc.newSubstep(); sc.randomBool(30) {
+		s.next.blocks = user.id()
+		s.runOperation(do.BlockUser.Spec, nil, user.id())
+	} else {
+		s.removeUser(user)
+	}
+	hasAccess := func() bool { return sc.now.findResource("user", user.id()).getBool("active") }
+	if hasAccess() {
+		return
+	}
+	sc.succeeded["departure with a break-glass account"]++
+	if sc.isSignedIn(cookie) {
+		sc.fail(leavers, "a leaver's break-glass session is still open", "%s", address)
+	}
+	sc.checkBreakGlassAccount(address, false)
+	isKept := false
+	s := sc.newSubstep()
+	pick(sc,
+		func() { isKept = s.runOperation(do.ClearBreakGlassMark.Spec, object{"email": address}).isSuccess() },
+		func() { s.bringBack(user.id()) },
+		s.moveOrganization, s.deleteAndRestore,
+	)()
+	if !sc.deleted && slices.Contains(sc.now.organizationRecord().getStrings("break_glass"), address) {
+		sc.checkBreakGlassAccount(address, isKept || hasAccess())
+	}
+}
+
+// bringBack undoes a block, a deletion or a deactivation.
+func (sc *stepContext) bringBack(id string) {
+	switch user := sc.now.findResource("user", id); {
+	case user == nil:
+		sc.withExplicitChoices(id).runOperation(do.RestoreUser.Spec, nil, id)
+	case user.getBool("blocked"):
+		sc.next.unblocks = id
+		sc.runOperation(do.UnblockUser.Spec, nil, id)
+	case user["source"] == "scim":
+		sc.withExplicitChoices(id).callSCIM(http.MethodPatch, "Users", id, newPatch(replaceOp("active", true)))
+	default:
+		sc.withExplicitChoices(id).runOperation(do.UpdateUser.Spec, object{"active": true}, id)
+	}
+}
+
+func (sc *stepContext) checkBreakGlassAccount(address string, mustWork bool) {
+	switch _, cookie := sc.openLocalSession(address, ""); {
+	case mustWork && !sc.isSignedIn(cookie):
+		sc.fail(availability, "a break-glass account does not work again", "%s", address)
+	case !mustWork && cookie != "":
+		sc.fail(leavers, "a leaver signs in with a break-glass account", "%s", address)
+	}
+}
+
+func (sc *stepContext) isSignedIn(cookie string) bool {
+	request := must(http.NewRequestWithContext(sc.t.Context(), http.MethodGet, sc.region.URL+api.Base+"/session", nil))
+	request.AddCookie(&http.Cookie{Name: "domicile_session", Value: cookie})
+	return readResponse(oidctest.NewBrowser(sc.world).Do(request)).isSuccess()
+}
+
+func (sc *stepContext) setBreakGlass(addresses ...string) bool {
+	return sc.newSubstep().withActor(operator).runOperation(do.UpdateOrganization.Spec,
+		object{"break_glass": append([]string{}, addresses...)}).isSuccess()
+}
+
+// removeBreakGlassAccounts also acknowledges their notices, as the leader would after sending them. An erasure waits for that.
+func (sc *stepContext) removeBreakGlassAccounts() {
+	if sc.deleted {
+		return
+	}
+	sc.setBreakGlass()
+	var ack command.AckMessages
+	for m := range sc.region.ledger.FSM.View().Messages() {
+		if m.Kind == directory.MessageBreakGlass || m.Kind == directory.MessageBreakGlassList {
+			ack.IDs = append(ack.IDs, directory.MessageID{Seq: m.Seq, Ordinal: m.Ordinal})
+		}
+	}
+	sc.region.ledger.MustApply("", &ack)
+}
