@@ -98,7 +98,7 @@ func domainOf(address string) string {
 func (t *transition) updateIdentities() {
 	for _, user := range t.after.allUsers() {
 		id, old, names := user.id(), namesOf(t.before.findUser(user.id())), namesOf(user)
-		if t.about != nil && t.holders[id] == nil {
+		if t.about != nil && t.holders[id] == nil && user["source"] != "root" {
 			t.holders[id] = []*person{t.about}
 		}
 		if t.everNamed[id] == nil {
