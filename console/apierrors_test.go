@@ -128,7 +128,7 @@ var unreachableFromForms = []string{
 	"prompt must be empty, login, consent or select_account",
 	"resource must be User or Group",
 	"response_mode must be query or form_post",
-	"specify exactly one of require_sso, disable_request, disable_connection, delete_domain or suspended",
+	"specify exactly one of disable_request, disable_connection, delete_domain or suspended, or any of require_sso, session_lifetime and session_idle",
 	"version is required; specify the version of the connection request that you reviewed",
 	"scim must be off, requested, approved or active",
 	"scim_profile must be interop, strict or entra",

@@ -41,8 +41,8 @@ type stepKind struct {
 }
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
-	transferSteps, tokenSteps, sessionSteps, policySteps, breakGlassSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
-	assertionSteps, replacementSteps, agentSteps)
+	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
+	assertionSteps, replacementSteps, agentSteps, policySteps, breakGlassSteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
 var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps, holdSteps)

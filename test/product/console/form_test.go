@@ -74,7 +74,11 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 
 		env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "PATCH", Path: x.path, Body: x.unrelatedPatch})
 		changed := fetch(x)
-		if got := f.SubmitAsOwner(x.page, regiontest.WithFormValues(form, x.field, x.input)); got.Status != http.StatusOK {
+		got := f.SubmitAsOwner(x.page, regiontest.WithFormValues(form, x.field, x.input))
+		if x.field == "sign_in.session_idle" { // It shortens the open sessions, so the page asks first.
+			got = f.SubmitAsOwner(x.page, regiontest.DefaultFormValues(t, got, x.action))
+		}
+		if got.Status != http.StatusOK {
 			t.Errorf("%s, %s: after a concurrent change to another field: %d\n%s", x.page, x.field, got.Status, got.Body)
 		}
 		var others map[string]any
@@ -95,7 +99,7 @@ func TestForms_saveOnlyEditedFields(t *testing.T) {
 		if x.field == "sign_in.session_idle" {
 			form[x.field] = []string{"86400"}
 		}
-		got := f.SubmitAsOwner(x.page, form)
+		got = f.SubmitAsOwner(x.page, form)
 		if got.Status != http.StatusConflict || !strings.Contains(got.Body, "changed this value to “") {
 			t.Errorf("%s, %s: after a concurrent change to the same field: %d\n%s", x.page, x.field, got.Status, got.Body)
 			continue

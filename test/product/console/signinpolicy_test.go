@@ -58,5 +58,5 @@ func TestSessionLifetime_previewCountsWhatEndsAndWhatGetsShorter(t *testing.T) {
 	f.SubmitAsOwner("/settings", regiontest.DefaultFormValues(t, question, "save"))
 	f.wantStatus(http.StatusUnauthorized, regiontest.AdminRequest{Method: "GET", Path: "/api/v1/session", Session: f.Member})
 	saved := f.SubmitAsOwner("/settings", url.Values{"do": {"save"}, "sign_in.session_lifetime": {"86400"}})
-	regiontest.WantTexts(t, saved.Body, "Saved.")
+	regiontest.WantTexts(t, saved.Body, `<option value="86400" selected>`, "!Shorten open sessions?")
 }
