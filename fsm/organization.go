@@ -121,6 +121,9 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	}
 	emitEventsForAffectedUsers(tx, old, next)
 	endSessionsForRemovedEmails(tx, old, next)
+	if tightensSignInPolicy(old, next) {
+		tx.enforceSignInPolicy()
+	}
 	sendEnrollmentLinks(tx, old, next)
 	if !slices.Equal(old.BreakGlass, next.BreakGlass) {
 		tx.enqueueMessage(directory.Message{
@@ -195,6 +198,7 @@ func endSessionsForRemovedEmails(tx *txn, old, next *directory.Organization) {
 	for _, address := range append(slices.Clone(old.BreakGlass), old.RootEmail) {
 		tx.state.DeleteStaleCredentials(o, address)
 	}
+	dropMarksOfRemovedAccounts(o, old, next)
 	root, ok := o.RootUser()
 	if !ok {
 		return

@@ -273,6 +273,9 @@ var replays = []replay{
 	{"replay_26_scim_create", false, []string{ // a deactivated user returns under another name
 		"raise_level_26", "create_organization", "create_user_10", "replace_user_6",
 	}},
+	{"replay_26_break_glass", false, []string{
+		"raise_level_26", "create_organization", "update_organization_6", "create_user", "delete_user_2", "clear_break_glass_mark",
+	}},
 	{"replay_26", false, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
 }
 

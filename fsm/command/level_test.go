@@ -32,7 +32,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_11
 		case p == scimCreateSamples[0]:
 			want = levels.First
-		case p == scimCreateSamples[1]:
+		case p == scimCreateSamples[1], p.Kind() == command.KindClearBreakGlassMark:
 			want = levels.V0_43
 		case p == reinvitationSample:
 			want = levels.V0_5

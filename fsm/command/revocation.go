@@ -21,6 +21,9 @@ func disablesSCIM(p Payload) bool { return p.(*StepProvisioning).To == directory
 // reportsLeavingUsers reports whether a run's report may end agent grants.
 func reportsLeavingUsers(p Payload) bool { return len(p.(*ReportGoogleRun).Leaving) > 0 }
 
+// findsDomainRecord reports whether a check may verify a domain, which ends sessions if single sign-on is required.
+func findsDomainRecord(p Payload) bool { return p.(*CheckDomain).Found }
+
 func removesMembers(p Payload) bool {
 	update := p.(*UpdateGroup)
 	return update.Mode == MembersReplace || len(update.Remove) > 0 || update.Staged != (directory.ChangeID{})

@@ -238,7 +238,8 @@ func allSamples() []command.Payload {
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
 		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
 		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples, holderSamples, googleLeavingSamples,
-		scimCreateSamples)
+		scimCreateSamples,
+		breakGlassSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

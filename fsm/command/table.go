@@ -61,7 +61,7 @@ var table = [...]kindInfo{
 	KindStepConnectionRequest:   {"step_request", levels.V0_2, alwaysRevokes, newPayload[StepConnectionRequest]},
 	KindDeleteConnectionRequest: {"delete_request", levels.V0_2, neverRevokes, newPayload[DeleteConnectionRequest]},
 	KindPutDomain:               {"put_domain", levels.V0_2, neverRevokes, newPayload[PutDomain]},
-	KindCheckDomain:             {"look_domain", levels.V0_2, neverRevokes, newPayload[CheckDomain]},
+	KindCheckDomain:             {"look_domain", levels.V0_2, findsDomainRecord, newPayload[CheckDomain]},
 	KindDeleteDomain:            {"delete_domain", levels.V0_2, alwaysRevokes, newPayload[DeleteDomain]},
 	KindEndSessions:             {"end_sessions", levels.V0_2, alwaysRevokes, newPayload[EndSessions]},
 	KindTouchSessions:           {"touch_sessions", levels.V0_2, neverRevokes, newPayload[TouchSessions]},
@@ -187,6 +187,8 @@ var table = [...]kindInfo{
 
 	KindOpenAssertedGrant: {"open_asserted_grant", levels.V0_42, neverRevokes, newPayload[OpenAssertedGrant]},
 	KindOpenAgentGrant:    {"open_agent_grant", levels.V0_42, neverRevokes, newPayload[OpenAgentGrant]},
+
+	KindClearBreakGlassMark: {"clear_break_glass_mark", levels.V0_43, neverRevokes, newPayload[ClearBreakGlassMark]},
 
 	KindRepairTime:   {"repair_time", levels.V0_42, alwaysRevokes, newPayload[RepairTime]},
 	KindNoteTimeJump: {"note_time_jump", levels.V0_42, neverRevokes, newPayload[NoteTimeJump]},

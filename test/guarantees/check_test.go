@@ -125,6 +125,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkInvitations()
 		t.checkErasure()
 		t.checkAgents()
+		t.checkSignInPolicy()
 		t.checkSignInGroups()
 		t.checkOverrides()
 		o.deletedWithoutCopy = false

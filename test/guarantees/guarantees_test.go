@@ -42,7 +42,7 @@ type stepKind struct {
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
 	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
-	assertionSteps, replacementSteps, agentSteps)
+	assertionSteps, replacementSteps, agentSteps, policySteps, breakGlassSteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
 var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps, holdSteps)
@@ -254,7 +254,8 @@ var otherOperations = []string{
 	"SCIM POST Groups", "SCIM PATCH Groups", "SCIM DELETE Groups",
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 	"active user token", "active machine token", "token revocation",
-	"sign-in of the same user", "sign-in of another user", "sign-out",
+	"sign-in of the same user", "sign-in of another user", "sign-out", "session that a stricter policy ends",
+	"departure with a break-glass account",
 	"new SAML connection", "switch to SAML", "switch to OpenID Connect", "SAML sign-in",
 	"sign-in with changed groups", "sign-in with unchanged groups", "sign-in with missing groups",
 	"sign-in that keeps groups", "sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",
