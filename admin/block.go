@@ -48,8 +48,16 @@ func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Or
 	for a := range o.RefusedAccounts() {
 		all = append(all, api.RefusedAccount{ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor})
 	}
-	for hold := range o.Holds() {
-		if hold.Declined && hold.Cause != directory.HoldDuplicate { // Owners must be able to take this answer back too.
+	for a := range o.DeclinedAccounts() { // Owners must be able to take this answer back too.
+		if !hasOwnUser(o, a) {
+			all = append(all, api.RefusedAccount{
+				ID: a.ID, Email: a.Email, Created: a.Created.UTC(), Actor: a.Actor, Declined: true,
+				Users: collections.Map(a.Users, func(id directory.ResourceID) string { return string(id) }),
+			})
+		}
+	}
+	for hold := range o.Holds() { // A hold is the only record of an answer without candidates, and of any during an upgrade.
+		if _, isStored := o.DeclinedAccount(hold.DeclinedID()); hold.Declined && !isStored && hold.Cause != directory.HoldDuplicate {
 			all = append(all, api.RefusedAccount{ID: hold.ID, Email: hold.Account.Email, Created: hold.First.UTC(), Declined: true})
 		}
 	}
@@ -57,6 +65,17 @@ func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Or
 	rest := collections.Filter(slices.Values(all), func(a api.RefusedAccount) bool { return a.ID > after })
 	page, next := paging.TakePage(rest, size, func(a api.RefusedAccount) string { return a.ID })
 	return api.RefusedAccounts{NextPage: next, Accounts: page}, nil
+}
+
+// hasOwnUser reports whether a declined account's address belongs to a user whom no answer has ruled out.
+func hasOwnUser(o *state.Organization, account *directory.DeclinedAccount) bool {
+	users := slices.Collect(o.UsersByEmail(account.Email))
+	if user, ok := o.UserByName(account.Email); ok {
+		users = append(users, user)
+	}
+	return slices.ContainsFunc(users, func(user *directory.User) bool {
+		return user.HasEmailAddress(account.Email) && !slices.Contains(account.Users, user.ID)
+	})
 }
 
 func (s *Service) allowAccount(ctx context.Context, call api.Call, _ api.None) (api.None, error) {

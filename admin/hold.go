@@ -33,7 +33,7 @@ func newHoldQuestion(hold *directory.Hold) question {
 
 func newUserQuestion(user *directory.User, absence *directory.Absence) question {
 	return question{
-		id: string(user.ID), version: user.Version, cause: directory.HoldChangedExternalID, first: absence.Asked,
+		id: string(user.ID), version: user.Version, cause: absence.Cause(), first: absence.Asked,
 		user: user, absence: absence,
 	}
 }
@@ -50,6 +50,9 @@ func (q question) reference() string {
 
 // candidates returns the existing users whose account it may be. A duplicate is not among them.
 func (q question) candidates(o *state.Organization) (users []*directory.User) {
+	if q.cause == directory.HoldBlockedPerson {
+		return nil // The answer "same person" gives nobody a blocked user.
+	}
 	if q.hold == nil {
 		return []*directory.User{q.user}
 	}
@@ -164,6 +167,8 @@ var holdCauseTexts = map[directory.HoldCause]string{
 	directory.HoldDuplicate:         "Directory sync has given a user the name of the just-in-time user who has this account.",
 	directory.HoldChangedExternalID: "The user has another external ID than when they were deactivated.",
 	directory.HoldGoogleAccount:     "The Google Workspace sync has found an account that may be this user's.",
+	directory.HoldBlockedPerson:     "The new user has the account or the primary address of a person whom an owner has blocked.",
+	directory.HoldErasedAccount:     "The account belonged to a user who was erased.",
 }
 
 func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question) api.Hold {
@@ -171,11 +176,8 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 		ID: q.id, Version: q.version, Cause: q.cause.String(), Detail: holdCauseTexts[q.cause], First: q.first.UTC(), Last: q.first.UTC(),
 	}
 	if q.hold == nil {
-		candidate := s.toAPICandidate(o, q.user, new(directory.HeldAccount))
-		former := q.absence.Former
-		candidate.UserName, candidate.DisplayName = former.UserName, former.DisplayName
-		candidate.Emails, candidate.ExternalID = former.Emails, former.ExternalID
-		out.Candidates, out.CreatesUser, out.SplitsUser = []api.HoldCandidate{candidate}, true, true
+		out.Candidates, out.SplitsUser = s.listFormerPeople(o, q), q.cause == directory.HoldChangedExternalID
+		out.CreatesUser = out.SplitsUser
 		out.Account = api.HeldAccount{
 			ExternalID: q.user.ExternalID, UserNames: []string{q.user.UserName}, Email: q.user.Email(), EmailVerified: true,
 			Name: q.user.DisplayName,
@@ -197,6 +199,22 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 		out.Reference = q.reference()
 	}
 	return out
+}
+
+// listFormerPeople returns who an unconfirmed user may be: the person whom the record described, or a blocked person.
+func (s *Service) listFormerPeople(o *state.Organization, q question) (people []api.HoldCandidate) {
+	if q.cause == directory.HoldChangedExternalID {
+		candidate, former := s.toAPICandidate(o, q.user, new(directory.HeldAccount)), q.absence.Former
+		candidate.UserName, candidate.DisplayName = former.UserName, former.DisplayName
+		candidate.Emails, candidate.ExternalID = former.Emails, former.ExternalID
+		return []api.HoldCandidate{candidate}
+	}
+	for _, id := range q.absence.Blocked {
+		if user := o.UserIncludingDeleted(id); user != nil && o.HasBlock(id) && len(people) < directory.MaxHoldCandidates {
+			people = append(people, s.toAPICandidate(o, user, new(directory.HeldAccount)))
+		}
+	}
+	return people
 }
 
 const maxCandidateTeams = 20

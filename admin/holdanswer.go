@@ -59,6 +59,9 @@ func planRefusal(q question) command.Payload {
 func (s *Service) planSamePerson(
 	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
 ) (command.Payload, error) {
+	if q.cause == directory.HoldBlockedPerson { // The answer blocks the user, so it needs no reference.
+		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version}, nil
+	}
 	user, err := chooseUser(o, q, in.User)
 	if err != nil {
 		return nil, err
@@ -165,8 +168,11 @@ func planNewUser(view *state.View, o *state.Organization, hold *directory.Hold) 
 func (s *Service) planDifferentPerson(
 	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
 ) (command.Payload, error) {
+	if q.cause == directory.HoldBlockedPerson {
+		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NotBlocked: true}, nil
+	}
 	if q.hold == nil {
-		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NewID: directory.ResourceID(s.deps.NewID())}, nil
+		return s.planSplit(view, o, q.user, in.KeepGroups)
 	}
 	if user := findReusedUser(o, q.hold); user != nil {
 		if in.HolderEmail != "" {
@@ -175,8 +181,8 @@ func (s *Service) planDifferentPerson(
 		if in.UserVersion != 0 && in.UserVersion != user.Version {
 			return nil, changedError()
 		}
-		split := &command.ConfirmUser{ID: user.ID, ExpectVersion: user.Version, NewID: directory.ResourceID(s.deps.NewID())}
-		return split, s.access.CheckNotLastOwner(o, call, user.ID)
+		split, err := s.planSplit(view, o, user, in.KeepGroups)
+		return split, cmp.Or(err, s.access.CheckNotLastOwner(o, call, user.ID))
 	}
 	holder := findHolder(o, q.hold.Account.Email)
 	if q.cause == directory.HoldGoogleAccount {
@@ -266,7 +272,7 @@ func describeConfirmation(before, after *state.Organization, c *command.ConfirmU
 	user, _ := after.User(cmp.Or(c.NewID, c.ID))
 	out := api.HoldAnswered{User: string(user.ID), UserName: user.UserName, SignsIn: user.Active}
 	if c.NewID != "" {
-		out.Created, out.Deleted = true, string(c.ID)
+		out.Created, out.Deleted, out.PrivilegedGroups = true, string(c.ID), listPrivilegedGroups(before, after, c)
 		for link := range before.LinksOf(c.ID) {
 			out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
 		}
@@ -285,6 +291,8 @@ func describeLink(
 	switch {
 	case result.Refusal == match.RefusedAccount:
 		return out, directory.Errorf(directory.KindConflict, "", "an owner has refused this account; allow it first")
+	case result.Refusal == match.Declined:
+		return out, directory.Errorf(directory.KindConflict, "", "an owner has said that this account is a different person; allow it first")
 	case result.User != nil && result.User.ID != user.ID:
 		return out, directory.Errorf(directory.KindConflict, "user",
 			"the identity provider says that this account belongs to %s; choose that user, or correct their external ID there",

@@ -15,12 +15,13 @@ import (
 // lock out users.
 type confirmPrompt struct {
 	Title, Text string
-	TitleArg    string             // name of the affected resource, inserted into Title
-	Preview     *api.SignInPreview // nil if there is no preview or the caller may not see it
-	Impact      *impact            // nil if the action needs no numbers beyond those of Preview
-	Effects     []string           // what a dry run says, translated
-	Action      string             // action to run when the user confirms
-	Hidden      []Value            // hidden fields that are submitted with the confirmation
+	TitleArg    string                // name of the affected resource, inserted into Title
+	Preview     *api.SignInPreview    // nil if there is no preview or the caller may not see it
+	Impact      *impact               // nil if the action needs no numbers beyond those of Preview
+	Effects     []string              // what a dry run says, translated
+	Groups      []api.PrivilegedGroup // groups that the user can select, as the field "keep_groups"
+	Action      string                // action to run when the user confirms
+	Hidden      []Value               // hidden fields that are submitted with the confirmation
 	Button      string
 }
 

@@ -126,7 +126,14 @@ func answerSamePerson(req *Request) (Result, error) {
 	if user == "" {
 		return Result{}, directory.Errorf(directory.KindInvalid, "user", "choose the user whose account it is")
 	}
-	return answerHold(req, answer, "The account was confirmed.", func(hold holdView, out *api.HoldAnswered) confirmPrompt {
+	done := "The account was confirmed."
+	if req.Form.Has("blocks") {
+		done = "Your answer was saved."
+	}
+	return answerHold(req, answer, done, func(hold holdView, out *api.HoldAnswered) confirmPrompt {
+		if hold.IsAboutBlock() {
+			return confirmPrompt{Title: "Block %s?", TitleArg: out.UserName, Button: "Same person", Text: sameAsBlockedText}
+		}
 		prompt := confirmPrompt{Title: "Is this %s?", TitleArg: out.UserName, Button: "Same person", Text: accountGetsUser}
 		if hold.IsFromGoogleSync() {
 			prompt.Effects = append(prompt.Effects, req.Language.Text("The sync then updates this user, and deactivates them if Google suspends or deletes the account."))
@@ -137,6 +144,11 @@ func answerSamePerson(req *Request) (Result, error) {
 		return prompt
 	})
 }
+
+const sameAsBlockedText = "The new user is blocked too. To let the person in again, unblock that user afterward."
+
+// SameAsBlockedText says in English what the answer "same person" does to a new user who matches a blocked person.
+func (holdView) SameAsBlockedText() string { return sameAsBlockedText }
 
 // findRole returns a user's built-in role, or "" if the caller may not see it.
 func (req *Request) findRole(hold holdView, user string) directory.RoleID {
@@ -149,6 +161,9 @@ func (req *Request) findRole(hold holdView, user string) directory.RoleID {
 
 func answerDifferentPerson(req *Request) (Result, error) {
 	answer, address := url.Values{"answer": {string(directory.HoldDifferentPerson)}}, req.Form.Get("holder_email")
+	if kept := req.Form["keep_groups"]; len(kept) > 0 {
+		answer["keep_groups"] = kept
+	}
 	if req.Form.Get("holder") == "delete" {
 		answer.Set("delete_holder", "true")
 	} else {
@@ -157,6 +172,10 @@ func answerDifferentPerson(req *Request) (Result, error) {
 	return answerHold(req, answer, "Your answer was saved.", func(hold holdView, out *api.HoldAnswered) confirmPrompt {
 		prompt := confirmPrompt{
 			Title: "Is %s a different person?", TitleArg: hold.Label(), Button: "Different person", Text: hold.DifferentPersonText(),
+			Groups: slices.DeleteFunc(out.PrivilegedGroups, func(group api.PrivilegedGroup) bool { return group.Kept }),
+		}
+		if hold.IsOnlyAboutErased() {
+			prompt.Title, prompt.Button = "Create a user for %s?", "Create a user"
 		}
 		if out.Renamed != "" {
 			name := req.findUserName(hold, out.Renamed)
@@ -170,7 +189,9 @@ func answerDifferentPerson(req *Request) (Result, error) {
 func (h holdView) DifferentPersonText() string {
 	switch {
 	case h.SplitsUser:
-		return "The former user is deleted. The new person gets a new user with the attributes and groups from directory sync, but without the former user’s manual roles, linked accounts or identity in your applications."
+		return "The former user is deleted. The new person gets a new user with the attributes from directory sync, and with the groups that grant no more than the default role. They get none of the former user’s manual roles, linked accounts or identity in your applications."
+	case h.IsAboutBlock():
+		return "The new user becomes active. The other person stays blocked."
 	case h.IsAboutDuplicate():
 		return "Both users stay as they are. Directory sync cannot give one of them the other’s name until you rename or delete that user."
 	case h.IsFromGoogleSync():
@@ -178,7 +199,7 @@ func (h holdView) DifferentPersonText() string {
 	case h.CreatesUser:
 		return "The account gets a new user, with none of the roles, teams or data of an existing one."
 	}
-	return "No user is created, because the connection cannot create one for this account, or because directory sync manages the user who has its address. The account cannot sign in until your identity provider provisions a user for it. You are asked again only if something changes."
+	return "No user is created, because the connection cannot create one for this account, or because directory sync manages the user who has its address. The account cannot sign in until your identity provider provisions a user for it. It never signs in as one of these users, unless you take the answer back."
 }
 
 // RefusalText says in English what the answer "refuse" does.
@@ -227,7 +248,7 @@ func (req *Request) describeEffects(hold holdView, out *api.HoldAnswered) (effec
 	}
 	if out.SignsIn {
 		add("The account signs in as %s from now on.", out.UserName)
-	} else if out.User != "" {
+	} else if out.User != "" && !hold.IsAboutBlock() {
 		add("The account belongs to %s, but cannot sign in while that user is inactive or has an address in another connection’s domain.",
 			out.UserName)
 	}

@@ -76,6 +76,14 @@ var holdCauses = map[string]holdCause{
 		"Google account that may belong to a user",
 		"The sync with Google Workspace has found an account with a user’s address or ID, but nothing proves that it is theirs. Until you answer, the account gets no user and no groups, and its suspension deactivates nobody.",
 	},
+	"blocked_person": {
+		"New user who may be blocked",
+		"A new user has the account or the primary address of someone whom an owner has blocked. Either that person is back, or someone else now has the address. The user stays inactive until you answer.",
+	},
+	"erased_account": {
+		"Account of an erased user",
+		"The account belonged to a user who was deleted and then erased, and who may have been blocked. Let it in only if the person works for you now.",
+	},
 }
 
 // holdView is a held sign-in, prepared for display.
@@ -91,8 +99,20 @@ func (req *Request) newHoldView(hold api.Hold) holdView {
 // Why explains the cause.
 func (h holdView) Why() holdCause { return holdCauses[h.Cause] }
 
-// IsAboutUser reports whether the question is about a user whose external ID has changed, and not about an account that signed in.
-func (h holdView) IsAboutUser() bool { return h.Cause == directory.HoldChangedExternalID.String() }
+// IsAboutUser reports whether the question is about an unconfirmed user, and not about an account that signed in.
+func (h holdView) IsAboutUser() bool { return isAboutUser(h.Cause) }
+
+func isAboutUser(cause string) bool {
+	return cause == directory.HoldChangedExternalID.String() || cause == directory.HoldBlockedPerson.String()
+}
+
+// IsAboutBlock reports whether the question is about a new user who matches a blocked person.
+func (h holdView) IsAboutBlock() bool { return h.Cause == directory.HoldBlockedPerson.String() }
+
+// IsOnlyAboutErased reports whether the account matches nobody but an erased user, so that there is no person to differ from.
+func (h holdView) IsOnlyAboutErased() bool {
+	return h.Cause == directory.HoldErasedAccount.String() && len(h.Candidates) == 0
+}
 
 // IsAboutDuplicate reports whether the account signs in as the second candidate, who may be a duplicate of the first.
 func (h holdView) IsAboutDuplicate() bool { return h.Cause == directory.HoldDuplicate.String() }
@@ -103,6 +123,10 @@ func (h holdView) IsFromGoogleSync() bool { return h.Cause == directory.HoldGoog
 // Guide returns the guide that says how to answer the question.
 func (h holdView) Guide() ui.Guide {
 	switch {
+	case h.IsAboutBlock():
+		return "docs/customers/held-sign-ins.md#a-new-user-who-may-be-blocked"
+	case h.Cause == directory.HoldErasedAccount.String():
+		return "docs/customers/held-sign-ins.md#the-account-of-an-erased-user"
 	case h.IsAboutUser():
 		return "docs/customers/held-sign-ins.md#a-user-who-was-reactivated-with-another-external-id"
 	case h.IsFromGoogleSync():
@@ -156,7 +180,8 @@ type holdGroup struct {
 
 type refusedAccount struct {
 	api.RefusedAccount
-	By actorView
+	By     actorView
+	Barred []actorView // the users whose account it is not
 }
 
 const (
@@ -199,7 +224,8 @@ func (l *holdList) loadRefusedAccounts(req *Request) error {
 	page, err := runOp(req, api.Do.ListRefusedAccounts, api.Paging{PageToken: req.Query.Get(paramRefusedPage)})
 	actors := make(map[string]actorView)
 	for _, account := range page.Accounts {
-		l.Refused = append(l.Refused, refusedAccount{account, req.lookupActor(account.Actor, actors)})
+		barred := collections.Map(account.Users, func(id string) actorView { return req.lookupActor("user:"+id, actors) })
+		l.Refused = append(l.Refused, refusedAccount{account, req.lookupActor(account.Actor, actors), barred})
 	}
 	if page.NextPageToken != "" {
 		l.NextRefused = req.URL(holdsPath) + "?" + url.Values{paramRefusedPage: {page.NextPageToken}}.Encode() + "#refused"
@@ -216,7 +242,7 @@ func listHeldAccounts(req *Request, user string) (all []holdView, err error) {
 	summary, err := runOp(req, api.Do.ListHolds, api.HoldQuery{Candidate: user, Paging: api.Paging{PageSize: 1}})
 	for _, count := range summary.Count {
 		query := api.HoldQuery{Cause: count.Cause, Candidate: user, Paging: api.Paging{PageSize: 200}}
-		for hasMore := count.Cause != directory.HoldChangedExternalID.String(); hasMore; hasMore = query.PageToken != "" {
+		for hasMore := !isAboutUser(count.Cause); hasMore; hasMore = query.PageToken != "" {
 			page, err := runOp(req, api.Do.ListHolds, query)
 			if err != nil {
 				return nil, err

@@ -217,7 +217,7 @@ func (s *Service) EmitSnapshot(ctx context.Context, call api.Call, emit func(api
 		organizations = slices.Values([]*state.Organization{o})
 	}
 	for o := range organizations {
-		for event := range rowsToEvents(view, call.Attributes, slices.Values(feed.SnapshotEvents(o, view.Timestamp())),
+		for event := range rowsToEvents(view, call.Attributes, slices.Values(feed.SnapshotEvents(o, view.Level(), view.Timestamp())),
 			directory.EventPosition{}) {
 			event.ID = ""
 			if err := cmp.Or(ctx.Err(), emit(event.Event)); err != nil {

@@ -300,7 +300,7 @@ func TestFeed_snapshotIsUnchangedAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {
 		o, _ := f.View().Organization(restarted.Record().ID)
-		if got, want := feed.SnapshotEvents(restarted, 0), feed.SnapshotEvents(o, 0); len(got) != len(want) || len(got) == 0 {
+		if got, want := feed.SnapshotEvents(restarted, levels.Max, 0), feed.SnapshotEvents(o, levels.Max, 0); len(got) != len(want) || len(got) == 0 {
 			t.Errorf("%d rows after a restart, %d before", len(got), len(want))
 		}
 	}

@@ -51,6 +51,7 @@ func (tx *txn) bindSignedInAccount(o *state.Organization, user *directory.User, 
 
 // rebindGoogleAccount stores an owner's word on whose account it is. The links that contradict it end.
 func (tx *txn) rebindGoogleAccount(o *state.Organization, account string, user *directory.User) {
+	o.WithdrawDifferentPerson(directory.GoogleIssuer, account, &directory.Account{Source: directory.SourceSub}, user.ID)
 	tx.unlinkGoogleAccount(o, user, func(subject string) bool { return subject != account })
 	for connection := range o.Connections() {
 		if link, ok := o.Link(connection.ID, directory.GoogleIssuer, account); ok && link.User != user.ID {
@@ -123,6 +124,9 @@ func isLinkedToBlockedUser(o *state.Organization, account string, except directo
 // separateGoogleAccount stores that an account is none of its candidates', so that the next run can give it a user of its own.
 func (tx *txn) separateGoogleAccount(o *state.Organization, hold *directory.Hold, release *command.Release) (command.Result, *directory.Error) {
 	records := []directory.GoogleAccount{o.GoogleAccount(hold.Subject), o.GoogleAccount(hold.Account.Email)}
+	if refusal := checkDeclinedLimit(o, hold); refusal != nil {
+		return command.Result{}, refusal
+	}
 	if refusal := tx.releaseUser(o, release); refusal != nil {
 		return command.Result{}, refusal
 	}

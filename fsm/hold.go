@@ -11,7 +11,7 @@ import (
 )
 
 func holdSignIn(tx *txn, o *state.Organization, h *command.HoldSignIn) (command.Result, *directory.Error) {
-	if refusal := checkHold(o, h); refusal != nil {
+	if refusal := tx.checkHold(o, h); refusal != nil {
 		return command.Result{}, refusal
 	}
 	old, exists := o.HoldOf(h.Connection, h.Subject)
@@ -38,12 +38,13 @@ func holdSignIn(tx *txn, o *state.Organization, h *command.HoldSignIn) (command.
 	return tx.resultForChange(hold.First), nil
 }
 
-func checkHold(o *state.Organization, h *command.HoldSignIn) *directory.Error {
+func (tx *txn) checkHold(o *state.Organization, h *command.HoldSignIn) *directory.Error {
 	connection, ok := o.Connection(h.Connection)
 	isCurrent := ok && connection.Version == h.ConnectionVersion && connection.Issuer == h.Issuer
 	isErased := func(id directory.ResourceID) bool { return o.UserIncludingDeleted(id) == nil }
-	hasCause := h.Cause != 0 && h.Cause != directory.HoldChangedExternalID && h.Cause <= directory.HoldGoogleAccount
-	hasCandidates := len(h.Candidates) > 0 && len(h.Candidates) <= directory.MaxHoldCandidates &&
+	isAboutErased := h.Cause == directory.HoldErasedAccount && tx.state.Level() >= levels.V0_43
+	hasCause := isAboutErased || h.Cause != 0 && !h.Cause.IsAboutUser() && h.Cause <= directory.HoldGoogleAccount
+	hasCandidates := (isAboutErased || len(h.Candidates) > 0) && len(h.Candidates) <= directory.MaxHoldCandidates &&
 		(h.Cause != directory.HoldDuplicate || len(h.Candidates) == 2)
 	switch {
 	case !h.IsStorable() || !hasCause || !hasCandidates:
@@ -80,10 +81,18 @@ func declineHold(tx *txn, o *state.Organization, d *command.DeclineHold) (comman
 	case hold.Declined:
 		return command.Result{Version: hold.Version}, nil
 	}
+	if refusal := checkDeclinedLimit(o, hold); refusal != nil {
+		return command.Result{}, refusal
+	}
+	tx.declineAccount(o, hold, tx.now, tx.actor)
 	next := *hold
 	next.Declined, next.Version = true, tx.seq
-	o.PutHold(&next)
-	o.RecordHoldForFeed(directory.HoldResolved, hold.ID, string(directory.HoldDifferentPerson))
+	if tx.state.Level() >= levels.V0_43 && isAskedBySignIn(hold) { // The rules read the stored answer.
+		o.EndHold(hold, directory.HoldDifferentPerson)
+	} else {
+		o.PutHold(&next)
+		o.RecordHoldForFeed(directory.HoldResolved, hold.ID, string(directory.HoldDifferentPerson))
+	}
 	tx.audit("account.declined", hold.ID, hold.Cause.String())
 	return tx.resultForChange(hold.First), nil
 }
@@ -110,8 +119,16 @@ func (tx *txn) refuseAccount(o *state.Organization, hold *directory.Hold) (comma
 }
 
 func allowAccount(tx *txn, o *state.Organization, a *command.AllowAccount) (command.Result, *directory.Error) {
+	if account, ok := o.DeclinedAccount(a.ID); ok {
+		o.AllowDeclinedAccount(account)
+		tx.audit("account.allowed", account.ID, "")
+		return tx.resultForChange(account.Created), nil
+	}
 	if hold, ok := o.Hold(a.ID); ok && hold.Declined {
 		o.EndHold(hold, directory.HoldSettled)
+		if account, ok := o.DeclinedAccount(hold.DeclinedID()); ok { // The caller has the ID from before the upgrade.
+			o.AllowDeclinedAccount(account)
+		}
 		tx.audit("account.allowed", hold.ID, "")
 		return tx.resultForChange(hold.First), nil
 	}

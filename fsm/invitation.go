@@ -98,6 +98,7 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	invitation, invited := o.Invitation(old.ID)
 	if o.HasBlock(old.ID) {
 		o.PutBlock(next)
+		o.MoveBlockedPerson(old.ID, next.ID)
 	}
 	// Several leavers can share an address, so the address alone does not pass on a leaver's identity in applications.
 	if invited || old.UserNameKey == next.UserNameKey {

@@ -17,10 +17,9 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 	if refusal := checkVersion(c.ConnectionVersion, connection.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
-	if c.HoldVersion != 0 {
-		if _, refusal := findHold(o, directory.HoldID(c.Connection, c.Subject), c.HoldVersion); refusal != nil {
-			return command.Result{}, refusal
-		}
+	declined, refusal := findHoldOfLink(o, c)
+	if refusal != nil {
+		return command.Result{}, refusal
 	}
 	if refusal := tx.checkLinkedUser(o, connection, c); refusal != nil {
 		return command.Result{}, refusal
@@ -29,7 +28,10 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 	if refusal := tx.releaseUser(o, &c.Release); refusal != nil {
 		return command.Result{}, refusal
 	}
-	user, outcome := tx.prepareLinkedUser(o, c)
+	if declined != nil {
+		tx.declineAccount(o, declined, tx.now, tx.actor)
+	}
+	user, outcome := tx.prepareLinkedUser(o, connection, c)
 	link := directory.Link{
 		Connection: c.Connection, Issuer: connection.Issuer, Subject: c.Subject, User: user.ID,
 		Evidence: directory.EvidenceOwner, Account: c.Account, Confirmed: o.Fingerprint(user, c.Names, c.IDs),
@@ -38,6 +40,7 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 		link.Account.Outdated = user.Email()
 	}
 	tx.replaceLinks(o, link, c.Retires)
+	o.WithdrawDifferentPerson(link.Issuer, link.Subject, &link.WithSource(connection).Account, user.ID)
 	tx.noteSignInUser(o, user)
 	if hold, ok := o.HoldOf(c.Connection, c.Subject); ok {
 		o.EndHold(hold, outcome)
@@ -47,6 +50,18 @@ func linkAccount(tx *txn, o *state.Organization, c *command.LinkAccount) (comman
 	}
 	tx.audit("user.linked", string(user.ID), string(c.Connection))
 	return tx.resultForChange(tx.now), nil
+}
+
+// findHoldOfLink checks the hold that a link answers, if there is one. It returns the hold only if the answer is "different person".
+func findHoldOfLink(o *state.Organization, c *command.LinkAccount) (*directory.Hold, *directory.Error) {
+	if c.HoldVersion == 0 {
+		return nil, nil
+	}
+	hold, refusal := findHold(o, directory.HoldID(c.Connection, c.Subject), c.HoldVersion)
+	if refusal != nil || !c.Create {
+		return nil, refusal
+	}
+	return hold, checkDeclinedLimit(o, hold)
 }
 
 // checkLinkedUser checks the user who gets an account, or whom the command creates for it.
@@ -112,7 +127,9 @@ func (tx *txn) releaseUser(o *state.Organization, r *command.Release) (refusal *
 }
 
 // prepareLinkedUser creates the account's user, or lets a just-in-time user follow the account.
-func (tx *txn) prepareLinkedUser(o *state.Organization, c *command.LinkAccount) (*directory.User, directory.HoldOutcome) {
+func (tx *txn) prepareLinkedUser(
+	o *state.Organization, connection *directory.Connection, c *command.LinkAccount,
+) (*directory.User, directory.HoldOutcome) {
 	if !c.Create {
 		user, _ := o.User(c.User)
 		if c.Profile != nil && tx.canFollow(o, user, c.Profile) {
@@ -123,6 +140,11 @@ func (tx *txn) prepareLinkedUser(o *state.Organization, c *command.LinkAccount) 
 	user := newUserRecord(tx, c.User, c.Profile)
 	user.Source, user.Number, user.Created = directory.SourceJIT, o.NextNumber(), tx.now
 	tx.restrict(o, nil, user)
+	link := &directory.Link{Connection: connection.ID, Issuer: connection.Issuer, Subject: c.Subject, Account: c.Account}
+	isRuledOut := func(id directory.ResourceID) bool {
+		return o.IsDifferentPerson(link.Issuer, link.Subject, &link.Account, id)
+	}
+	tx.askAboutBlockedPersons(o, user, slices.DeleteFunc(o.BlockedPersonsLike(user, link), isRuledOut))
 	o.PutUser(nil, user)
 	tx.audit("user.created", string(user.ID), "for a held sign-in", auditDiff(tx, nil, user, userAuditValues)...)
 	tx.flushAuditRow()

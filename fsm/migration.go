@@ -30,6 +30,7 @@ var migrations = []migration{
 	{level: levels.V0_41, organization: writing((*txn).bindEarlierRequests)},
 	{level: levels.V0_41, organization: writing((*txn).storeFactsFromAuditLog)},
 	{level: levels.V0_42, organization: func(tx *txn, o *state.Organization) { tx.state.QueueSignInBacklog(o) }},
+	{level: levels.V0_43, organization: (*txn).storeDecisions},
 }
 
 // writing wraps a migration that changes the organization. The others spare the ledger a copy of each one.

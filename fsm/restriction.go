@@ -22,6 +22,7 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 	if o.HasBlock(next.ID) || (hasNewExternalID && o.IsExternalIDBlocked(next.ExternalID)) {
 		restrictions |= directory.Blocked
 		o.PutBlock(next)
+		tx.state.RememberBlockedPerson(o, next)
 	}
 	if tx.trackAbsence(o, old, next) {
 		restrictions |= directory.Unconfirmed
@@ -33,6 +34,9 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 // trackAbsence reports whether a user has another externalId than at their deactivation, and has not signed in since.
 func (tx *txn) trackAbsence(o *state.Organization, old, next *directory.User) (isUnconfirmed bool) {
 	absence, stored := o.Absence(next.ID)
+	if stored && absence.Cause() == directory.HoldBlockedPerson {
+		return true
+	}
 	if !stored {
 		if old == nil || old.ExternalID == "" {
 			return false
@@ -58,7 +62,7 @@ func (tx *txn) trackAbsence(o *state.Organization, old, next *directory.User) (i
 func recordQuestionForFeed(o *state.Organization, old, next *directory.User, outcome directory.HoldOutcome) {
 	switch was, is := old != nil && old.AwaitsAnswer(), next != nil && next.AwaitsAnswer(); {
 	case is && !was:
-		o.RecordHoldForFeed(directory.HoldCreated, string(next.ID), directory.HoldChangedExternalID.String())
+		o.RecordHoldForFeed(directory.HoldCreated, string(next.ID), o.QuestionAbout(next).String())
 	case was && !is:
 		o.RecordHoldForFeed(directory.HoldResolved, string(old.ID), string(outcome))
 	}
@@ -88,6 +92,7 @@ func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Re
 	case !b.Blocked:
 		o.LiftBlock(user)
 		tx.setRestrictions(o, user, user.Restrictions&^directory.Blocked, directory.HoldSettled)
+		tx.settleQuestionsAboutUnblocked(o)
 		tx.audit("user.unblocked", string(b.ID), "")
 		return tx.resultForChange(user.Created), nil
 	case user.Source == directory.SourceRoot:
@@ -96,6 +101,7 @@ func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Re
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "this user is the last owner; assign another owner first")
 	}
 	o.PutBlock(user)
+	tx.state.RememberBlockedPerson(o, user)
 	tx.setRestrictions(o, user, user.Restrictions|directory.Blocked, directory.HoldRefused)
 	tx.audit("user.blocked", string(b.ID), "")
 	return tx.resultForChange(user.Created), nil
@@ -124,9 +130,13 @@ func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (comman
 	if refusal := checkVersion(c.ExpectVersion, user.Version); refusal != nil {
 		return command.Result{}, refusal
 	}
+	isAboutBlock := o.QuestionAbout(user) == directory.HoldBlockedPerson
+	answersOtherQuestion := isAboutBlock && c.NewID != "" || !isAboutBlock && c.NotBlocked
 	switch {
-	case !user.Is(directory.Unconfirmed) && (c.NewID == "" || user.Source != directory.SourceSCIM):
+	case answersOtherQuestion, !user.Is(directory.Unconfirmed) && (c.NewID == "" || user.Source != directory.SourceSCIM):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s is not waiting for an answer", c.ID)
+	case isAboutBlock:
+		return tx.answerAboutBlockedPerson(o, user, c.NotBlocked)
 	case c.NewID == "":
 		// The user has still not signed in, so a further change of the externalId asks again.
 		tx.setRestrictions(o, user, user.Restrictions&^directory.Unconfirmed, directory.HoldSamePerson)
@@ -138,7 +148,7 @@ func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (comman
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
 			"ID %s is already used by another user or group", c.NewID)
 	}
-	tx.splitUser(o, user, formerPerson(o, user), directory.ResourceID(strings.Clone(string(c.NewID))))
+	tx.splitUser(o, user, formerPerson(o, user), directory.ResourceID(strings.Clone(string(c.NewID))), c.KeepGroups)
 	return tx.resultForChange(tx.now), nil
 }
 
@@ -161,16 +171,17 @@ func formerPerson(o *state.Organization, user *directory.User) *directory.User {
 
 // splitUser deletes the person whom a reused record stood for, and creates a user for the person whom it stands for now. Links,
 // grants and the reference ID stay with the deleted user. A block applies to both, because it may have been meant for either.
-func (tx *txn) splitUser(o *state.Organization, current, former *directory.User, id directory.ResourceID) {
-	scimID, groups := o.SCIMID(current.ID), slices.Collect(o.GroupsOf(current.Number))
+func (tx *txn) splitUser(o *state.Organization, current, former *directory.User, id directory.ResourceID, keepGroups []directory.ResourceID) {
+	scimID, groups := o.SCIMID(current.ID), tx.groupsOfSuccessor(o, current, keepGroups)
 	recordQuestionForFeed(o, current, nil, directory.HoldDifferentPerson)
-	o.EndAbsence(current.ID)
 	touchParentGroups(tx, o, current.Number)
 	tx.state.DeleteUser(o, current)
+	o.EndAbsence(current.ID) // The event of the deletion needs the former person.
 
 	user := newUserRecord(tx, id, new(command.UserFieldsOf(current)))
 	user.Source, user.Number, user.Created = current.Source, o.NextNumber(), tx.now
 	tx.restrict(o, nil, user)
+	tx.askAboutBlockedPersons(o, user, o.BlockedPersonsLike(user))
 	o.PutUser(nil, user)
 	for _, group := range groups {
 		o.AddMember(group, user.Number, tx.membershipStartTime())
@@ -188,4 +199,17 @@ func (tx *txn) splitUser(o *state.Organization, current, former *directory.User,
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: leaverID, SCIMID: "former-" + string(leaverID)})
 	state.Imports.Put(o, &directory.ImportRecord{Organization: tx.organizationID, ID: id, SCIMID: strings.Clone(scimID)})
 	tx.audit("user.replaced", string(id), "took the place of "+string(current.ID), auditDiff(tx, nil, user, userAuditValues)...)
+}
+
+// groupsOfSuccessor returns the groups of a reused record that its new person keeps. The identity provider may only have failed to
+// remove the former person, so a group that grants more than the default role needs an owner's choice.
+func (tx *txn) groupsOfSuccessor(o *state.Organization, user *directory.User, chosen []directory.ResourceID) []directory.Number {
+	return slices.DeleteFunc(slices.Collect(o.GroupsOf(user.Number)), func(number directory.Number) bool {
+		group, ok := o.GroupByNumber(number)
+		if !ok || tx.state.Level() < levels.V0_43 || slices.Contains(chosen, group.ID) {
+			return false
+		}
+		roles, teams := o.Rules().RolesAboveDefault(group)
+		return len(roles)+len(teams) > 0
+	})
 }

@@ -73,16 +73,17 @@ func openSession(tx *txn, o *state.Organization, cmd *command.OpenSession) (comm
 	return tx.resultForChange(tx.now), nil
 }
 
-// isAccountRefused catches a refusal that an owner made after the service had decided the sign-in.
+// isAccountRefused catches a refusal or the answer "different person" that an owner gave after the service had decided the sign-in.
 func isAccountRefused(o *state.Organization, cmd *command.OpenSession) bool {
-	if o.RefusedAccountCount() == 0 {
+	if o.RefusedAccountCount()+o.DeclinedAccountCount() == 0 {
 		return false
 	}
 	account := &cmd.Link.Account
 	if link, ok := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject); ok && !account.Recorded {
 		account = &link.Account
 	}
-	return o.IsAccountRefused(directory.RefusedAccountID(cmd.Issuer, cmd.Subject, account))
+	return o.IsAccountRefused(directory.RefusedAccountID(cmd.Issuer, cmd.Subject, account)) ||
+		o.IsDifferentPerson(cmd.Issuer, cmd.Subject, account, cmd.User)
 }
 
 // suspendedError returns the refusal for a sign-in to a suspended organization. Services recognize this error by its

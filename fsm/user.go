@@ -51,6 +51,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		tx.supersedeUser(o, old, user)
 	}
 	tx.restrict(o, nil, user)
+	tx.askAboutBlockedPersons(o, user, o.BlockedPersonsLike(user))
 	o.PutUser(nil, user)
 	tx.bindProvisionedUser(o, user)
 	if c.ReferenceID != "" {

@@ -36,6 +36,7 @@ var matchReasons = map[match.Refusal]Reason{
 	match.NewcomerTaken:     ReasonNewcomerTaken,
 	match.Blocked:           ReasonBlocked,
 	match.RefusedAccount:    ReasonAccountRefused,
+	match.Declined:          ReasonNotProvisioned,
 	match.NeedsSignIn:       ReasonAssertionUnlinked,
 }
 
@@ -140,6 +141,8 @@ func (s *Service) admitNewcomer(
 	case o.IsExternalIDBlocked(fields.ExternalID):
 		// The ledger has created the user blocked, so that an owner has somebody to unblock.
 		return nil, newRefusal(ReasonBlocked, nil).withRule(directory.RuleLimits).withUser(user.ID)
+	case len(o.BlockedPersonsLike(user)) > 0: // The ledger has created the user unconfirmed, so the rules now hold the sign-in.
+		return nil, decideAgain
 	}
 	return user, nil
 }

@@ -25,7 +25,7 @@ func lacksGoogleUser(o *state.Organization, connection *directory.Connection, re
 	if _, isSynced := o.GoogleSync(); !isSynced || connection.Issuer != directory.GoogleIssuer || result.Cause != 0 {
 		return false
 	}
-	return result.Refusal == match.NotProvisioned || result.Refusal == match.Inactive
+	return result.Refusal == match.NotProvisioned || result.Refusal == match.Inactive || result.Refusal == match.Declined
 }
 
 // lookUpAtGoogle reports whether an account that lacks a user has just got one. A test sign-in must change nothing.

@@ -19,7 +19,7 @@ func (s *Service) holdSignIn(
 	if s.test != nil {
 		return refusal
 	}
-	if result.Cause == directory.HoldChangedExternalID {
+	if result.Cause.IsAboutUser() {
 		return refusal.asHeld(match.UserReference(result.User))
 	}
 	o, _ := view.Organization(connection.Organization)

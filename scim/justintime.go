@@ -84,7 +84,8 @@ func (r *request) askAboutDuplicate(ctx context.Context, o *state.Organization, 
 		HeldAccount: directory.HeldAccountOf(link, connection, duplicate), ConnectionVersion: connection.Version,
 		Cause: directory.HoldDuplicate, Candidates: []directory.ResourceID{user.ID, duplicate.ID},
 	}
-	if o.IsAccountRefused(directory.RefusedAccountID(link.Issuer, link.Subject, &question.Account)) {
+	if o.IsAccountRefused(directory.RefusedAccountID(link.Issuer, link.Subject, &question.Account)) ||
+		o.IsDifferentPerson(link.Issuer, link.Subject, &question.Account, user.ID) {
 		return false
 	}
 	hold, ok := o.HoldOf(link.Connection, link.Subject)

@@ -25,7 +25,7 @@ func (h *HoldSignIn) fields(f wire.Fields) {
 }
 
 // DeclineHold answers a hold without giving its account a user. With Refuse, the account is refused until AllowAccount. Without it,
-// the hold becomes directory.Hold.Declined.
+// the answer is stored as a directory.DeclinedAccount. A question of SCIM or the Google sync also becomes directory.Hold.Declined.
 type DeclineHold struct {
 	ID            string
 	ExpectVersion uint64
@@ -39,7 +39,7 @@ func (d *DeclineHold) fields(f wire.Fields) {
 	f.Bool(&d.Refuse)
 }
 
-// AllowAccount deletes a directory.RefusedAccount or a declined hold, so that the rules decide the account's next sign-in.
+// AllowAccount deletes a refused or declined account, or a declined hold, so that the rules decide the account's next sign-in.
 type AllowAccount struct{ ID string }
 
 func (*AllowAccount) Kind() Kind             { return KindAllowAccount }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -21,10 +22,15 @@ func (b *BlockUser) fields(f wire.Fields) {
 // ConfirmUser says whether a user who is directory.Unconfirmed is still the same person. If not, the former person's user is
 // deleted, and a new user gets the SCIM ID, the attributes and the groups. That also works for any other SCIM user, whose record
 // the identity provider has given to the person behind a held account.
+//
+// For a new user who matches a blocked person, the answer "same person" blocks the user, and NotBlocked activates them.
 type ConfirmUser struct {
 	ID            directory.ResourceID
 	ExpectVersion uint64
 	NewID         directory.ResourceID // the ID of the new user; empty for the same person
+	// KeepGroups lists the groups that the new user keeps although they grant more than the default role.
+	KeepGroups []directory.ResourceID
+	NotBlocked bool // the user is none of the blocked people whom they match
 }
 
 func (*ConfirmUser) Kind() Kind { return KindConfirmUser }
@@ -32,4 +38,8 @@ func (c *ConfirmUser) fields(f wire.Fields) {
 	wire.Text(f, &c.ID)
 	wire.Uint(f, &c.ExpectVersion)
 	wire.Text(f, &c.NewID)
+	f.Later(levels.V0_43, func(f wire.Fields) {
+		wire.TextList(f, &c.KeepGroups)
+		f.Bool(&c.NotBlocked)
+	})
 }

@@ -75,6 +75,9 @@ type Tombstone struct {
 
 	Blocks          []Block
 	RefusedAccounts []string // see RefusedAccountID
+
+	BlockedPersons   []BlockedPerson
+	DeclinedAccounts []DeclinedAccount // without addresses and actors
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

@@ -114,6 +114,20 @@ func (r *Rules) TargetsOf(group *Group) (targets struct {
 	return targets
 }
 
+// RolesAboveDefault returns the roles that a group grants beyond the default role, in the organization and in teams. It includes
+// mappings that wait for the first connection.
+func (r *Rules) RolesAboveDefault(group *Group) (roles []RoleID, teams []GroupTeam) {
+	if r.settings.Waiting {
+		active := *r.settings
+		active.Waiting = false
+		r = NewRules(&active)
+	}
+	isCovered := func(role RoleID) bool { return role.Rank() > 0 && role.Rank() <= r.DefaultRole().Rank() }
+	targets := r.TargetsOf(group)
+	return slices.DeleteFunc(slices.Clone(targets.Roles), isCovered),
+		slices.DeleteFunc(slices.Clone(targets.Teams), func(team GroupTeam) bool { return isCovered(team.Role) })
+}
+
 // MappingsTo returns the mappings that target the team in Manual mode.
 func (r *Rules) MappingsTo(team TeamID) []GroupTeam { return r.byTeam[team] }
 

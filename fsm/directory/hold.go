@@ -43,15 +43,22 @@ const (
 	HoldChangedExternalID HoldCause = 8
 	// HoldGoogleAccount is the question of a run of the Google sync. It stops no sign-in.
 	HoldGoogleAccount HoldCause = 9
+	// HoldBlockedPerson means that a new user is Unconfirmed because they match a BlockedPerson. No Hold has this cause either.
+	HoldBlockedPerson HoldCause = 10
+	// HoldErasedAccount means that the account belonged to a user who was erased. Such a hold may have no candidates.
+	HoldErasedAccount HoldCause = 11
 )
 
 var holdCauseNames = [...]string{
 	"", "new_account", "other_connection", "changed_names", "conflicting_names", "leaver", "outside_domains", "duplicate",
-	"changed_external_id", "google_account",
+	"changed_external_id", "google_account", "blocked_person", "erased_account",
 }
 
 // String returns the name of the cause in the API.
 func (c HoldCause) String() string { return enumName(c, holdCauseNames[:]) }
+
+// IsAboutUser reports whether the question is about an Unconfirmed user, and not about an account.
+func (c HoldCause) IsAboutUser() bool { return c == HoldChangedExternalID || c == HoldBlockedPerson }
 
 // HoldOutcome says how a question to the owners has ended. The values are stored in events.
 type HoldOutcome string
@@ -71,7 +78,7 @@ const (
 	MaxHoldCandidates  = 3
 	MaxHeldUserNames   = 4
 	MaxHeldText        = 1024     // bytes in each value of a held account
-	MaxRefusedAccounts = 10_000   // per organization
+	MaxRefusedAccounts = 10_000   // per organization; the declined accounts have the same limit
 	HoldRetention      = 30 * day // after the last attempt
 	// HoldRefreshInterval is how long a repeated attempt with the same values writes nothing.
 	HoldRefreshInterval = day / 24
@@ -174,6 +181,21 @@ func RefusedAccountID(issuer, subject string, account *Account) string {
 	}
 	return hashParts("refused", issuer, account.Source, subject)
 }
+
+// DeclinedAccount records the answer "different person". The account cannot sign in as the listed users, at any connection to its
+// identity provider.
+type DeclinedAccount struct {
+	RefusedAccount              // the ID is a DeclinedAccountID
+	Users          []ResourceID // existing or deleted users; never empty
+}
+
+// DeclinedAccountID is like RefusedAccountID, for a DeclinedAccount.
+func DeclinedAccountID(issuer, subject string, account *Account) string {
+	return hashParts("declined", RefusedAccountID(issuer, subject, account))
+}
+
+// DeclinedID returns the held account's DeclinedAccountID.
+func (a *HeldAccount) DeclinedID() string { return DeclinedAccountID(a.Issuer, a.Subject, &a.Account) }
 
 func hashParts(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))

@@ -10,7 +10,7 @@ type Restrictions uint8
 const (
 	// Blocked means that an owner has blocked the user.
 	Blocked Restrictions = 1
-	// Unconfirmed means that the user's externalId has changed during an Absence, and that no owner has answered yet.
+	// Unconfirmed means that an owner must say who the user is. The user's Absence holds the question.
 	Unconfirmed Restrictions = 2
 
 	// activeAtSource holds the source's value of Active while another restriction hides it.
@@ -49,11 +49,33 @@ func HashExternalID(externalID string) Hash {
 	return sha256.Sum256([]byte("blocked\x00" + externalID))
 }
 
+// BlockedPerson holds the hashes by which a blocked user's person is recognized in a new user.
+type BlockedPerson struct {
+	Organization OrganizationID
+	User         ResourceID
+	Hashes       []string // of the accounts and primary addresses that the user had while blocked, newest last
+	Erased       Time     // when the user was erased, or 0; the record ends ErasedRetention later
+}
+
+// MaxBlockedPersonHashes limits BlockedPerson.Hashes. The oldest are dropped first.
+const MaxBlockedPersonHashes = 200
+
 // Absence records who a user was at a deactivation, until the user's next sign-in. The ledger stores it at the first change after
 // the deactivation; until then, the user's own record has the same values.
 type Absence struct {
 	Former *User
 	Asked  Time // when the user became Unconfirmed; 0 if the user is not
+	// Blocked lists the blocked users whom a new user matches. If it is set, Former is that new user, and the question is whether they
+	// are one of these people.
+	Blocked []ResourceID
+}
+
+// Cause returns what the owners are asked about an Unconfirmed user.
+func (a *Absence) Cause() HoldCause {
+	if len(a.Blocked) > 0 {
+		return HoldBlockedPerson
+	}
+	return HoldChangedExternalID
 }
 
 // AwaitsAnswer reports whether only an owner's answer keeps the user from being active.

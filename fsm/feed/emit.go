@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -35,7 +36,7 @@ type LostTeam struct {
 func Emit(s *state.State, cause Cause) (reductions []AccessReduction) {
 	ordinal := uint32(0)
 	for _, o := range s.ChangedOrganizations() {
-		e := emitter{organization: o, changes: o.Changes(), cause: cause, ordinal: ordinal}
+		e := emitter{organization: o, level: s.Level(), changes: o.Changes(), cause: cause, ordinal: ordinal}
 		e.emitAllEvents()
 		ordinal, reductions = e.ordinal, append(reductions, e.reductions...)
 		s.AddEvents(o, e.rows)
@@ -74,7 +75,7 @@ const maxArrivalSize = 10_000
 // EmitArrival writes the events for an organization that was loaded from an archive. The events of a large organization
 // would not fit in the feed, so EmitArrival records a gap instead. The gap tells readers to fetch a new snapshot.
 func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
-	e := emitter{organization: o}
+	e := emitter{organization: o, level: s.Level()}
 	if o.Size() <= maxArrivalSize {
 		e.changes = buildChangesFromScratch(o)
 		e.emitAllEvents()
@@ -92,8 +93,8 @@ func EmitArrival(s *state.State, o *state.Organization, cause Cause) {
 }
 
 // SnapshotEvents returns the events that would be emitted if everything in the organization were created at the given time.
-func SnapshotEvents(o *state.Organization, at directory.Time) []*directory.EventRow {
-	e := emitter{organization: o, changes: buildChangesFromScratch(o)}
+func SnapshotEvents(o *state.Organization, level uint64, at directory.Time) []*directory.EventRow {
+	e := emitter{organization: o, level: level, changes: buildChangesFromScratch(o)}
 	e.emitAllEvents()
 	for _, row := range e.rows {
 		row.At = at
@@ -137,6 +138,7 @@ func buildChangesFromScratch(o *state.Organization) *state.Changes {
 // does not exist.
 type emitter struct {
 	organization *state.Organization
+	level        uint64
 	changes      *state.Changes
 	cause        Cause
 	ordinal      uint32
@@ -173,7 +175,9 @@ func (e *emitter) emitAllEvents() {
 		e.emitUser(c.People[n], after[i])
 	}
 	for _, user := range c.Republished {
-		e.add(e.newUserEventRow(directory.UserUpdated, &state.Person{User: user, Phone: o.StoredPhone(user.Number)}))
+		e.add(e.newUserEventRow(directory.UserUpdated, &state.Person{
+			User: user, Former: o.FormerPersonOf(user), Phone: o.StoredPhone(user.Number),
+		}))
 	}
 	groups, teams := sortedKeys(c.Groups), sortedKeys(c.Teams)
 	for _, n := range groups {
@@ -274,10 +278,22 @@ func (e *emitter) newUserEventRow(kind directory.EventKind, person *state.Person
 		Kind:      kind,
 		Number:    person.User.Number,
 		ID:        person.User.ID,
-		User:      person.User,
+		User:      e.shownUser(person),
 		Phone:     person.Phone,
 		Reference: e.userReferenceID(person.User.ID),
 	}
+}
+
+// shownUser returns the record that a user's events carry. While the record may describe somebody else, they show the former person.
+// Applications would otherwise store a new hire's data under a leaver's ID, where the new hire's erasure does not find it.
+func (e *emitter) shownUser(person *state.Person) *directory.User {
+	if person.Former == nil || e.level < levels.V0_43 {
+		return person.User
+	}
+	shown, user := *person.Former, person.User
+	shown.Active, shown.Restrictions, shown.Source = user.Active, user.Restrictions, user.Source
+	shown.Modified, shown.Version = user.Modified, user.Version
+	return &shown
 }
 
 // userReferenceID returns the user's reference ID. It never returns an ID that was reassigned to another user, because an

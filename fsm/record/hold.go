@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -41,6 +42,13 @@ func RefusedAccount(f wire.Fields, a *directory.RefusedAccount) {
 	wire.Text(f, &a.Actor)
 }
 
+func DeclinedAccount(f wire.Fields, a *directory.DeclinedAccount) {
+	f.Nested(func(f wire.Fields) {
+		f.Nested(func(f wire.Fields) { RefusedAccount(f, &a.RefusedAccount) })
+		wire.TextList(f, &a.Users)
+	})
+}
+
 func Client(f wire.Fields, c *directory.Client) {
 	wire.Text(f, &c.Connection)
 	wire.Text(f, &c.Issuer)
@@ -58,10 +66,20 @@ func Block(f wire.Fields, b *directory.Block) {
 	f.Fixed(b.ExternalID[:])
 }
 
+func BlockedPerson(f wire.Fields, p *directory.BlockedPerson) {
+	f.Nested(func(f wire.Fields) {
+		wire.Text(f, &p.Organization)
+		wire.Text(f, &p.User)
+		wire.TextList(f, &p.Hashes)
+		wire.Int(f, &p.Erased)
+	})
+}
+
 func Absence(f wire.Fields, a *directory.Absence) {
 	if f.IsReading() {
 		a.Former = new(directory.User)
 	}
 	f.Nested(func(f wire.Fields) { User(f, a.Former) })
 	wire.Int(f, &a.Asked)
+	f.Later(levels.V0_43, func(f wire.Fields) { wire.TextList(f, &a.Blocked) })
 }

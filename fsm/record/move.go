@@ -69,6 +69,10 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 			wire.Int(f, &t.AgentLifetime)
 			f.Bool(&t.LongGrantsWithoutSync)
 			wire.TextList(f, &t.ForbiddenApplications)
+			f.Later(levels.V0_43, func(f wire.Fields) {
+				wire.List(f, &t.BlockedPersons, BlockedPerson)
+				wire.List(f, &t.DeclinedAccounts, DeclinedAccount)
+			})
 		})
 	})
 }

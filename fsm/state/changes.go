@@ -56,6 +56,7 @@ type MembershipKey struct{ Group, Member directory.Number }
 // Person holds the user data that applications see: the user's record and access.
 type Person struct {
 	User      *directory.User  // nil if the user does not exist
+	Former    *directory.User  // who the user was, while an owner must say whether the record is still theirs; nil otherwise
 	Phone     *directory.Phone // phone numbers that the user set or confirmed; nil if none
 	Reference string
 	Role      directory.RoleID
@@ -126,7 +127,8 @@ func (c *Changes) CurrentPerson(o *Organization, n directory.Number) *Person {
 	}
 	access := c.deriveBuffer.Derive(o.access.rules, o, user, 0)
 	person := &Person{
-		User: user, Phone: o.StoredPhone(n), Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...),
+		User: user, Former: o.FormerPersonOf(user), Phone: o.StoredPhone(n),
+		Role: access.Role, Roles: append([]directory.RoleID(nil), access.Roles...),
 	}
 	person.Reference = o.ReferenceID(directory.ReferenceUser, string(user.ID))
 	if len(access.Teams) > 0 {

@@ -70,12 +70,17 @@ func (o *Organization) PutBlock(user *directory.User) {
 
 // LiftBlock deletes the block of a user, and those that the user has inherited from users who no longer exist.
 func (o *Organization) LiftBlock(user *directory.User) {
-	blocks.Delete(o, &directory.Block{User: user.ID})
+	o.deleteBlock(user.ID)
 	for _, block := range o.blocksOfExternalID(user.ExternalID) {
 		if _, exists := o.User(block.User); !exists {
-			blocks.Delete(o, block)
+			o.deleteBlock(block.User)
 		}
 	}
+}
+
+func (o *Organization) deleteBlock(user directory.ResourceID) {
+	blocks.Delete(o, &directory.Block{User: user})
+	blockedPersons.Delete(o, &directory.BlockedPerson{User: user})
 }
 
 // Absence returns who a user was at their deactivation, if they have changed and not signed in since.
@@ -84,6 +89,25 @@ func (o *Organization) Absence(id directory.ResourceID) (*directory.Absence, boo
 		return nil, false
 	}
 	return absences.get(o, &directory.Absence{Former: &directory.User{ID: id}})
+}
+
+// QuestionAbout returns what the owners are asked about an Unconfirmed user.
+func (o *Organization) QuestionAbout(user *directory.User) directory.HoldCause {
+	if absence, ok := o.Absence(user.ID); ok {
+		return absence.Cause()
+	}
+	return directory.HoldChangedExternalID
+}
+
+// FormerPersonOf returns who a user was at their deactivation, if their record may now describe somebody else. Otherwise it returns nil.
+func (o *Organization) FormerPersonOf(user *directory.User) *directory.User {
+	if !user.Is(directory.Unconfirmed) {
+		return nil
+	}
+	if absence, ok := o.Absence(user.ID); ok && absence.Cause() == directory.HoldChangedExternalID {
+		return absence.Former
+	}
+	return nil
 }
 
 // PutAbsence stores an absence.
@@ -96,10 +120,15 @@ func (o *Organization) EndAbsence(id directory.ResourceID) {
 	}
 }
 
+// AskedAbsences iterates over the absences of all Unconfirmed users, including the inactive and deleted ones.
+func (o *Organization) AskedAbsences() iter.Seq[*directory.Absence] {
+	return absences.indexTree(o, askedAbsences).All()
+}
+
 // UnconfirmedUsers iterates in order of ID over the users who would be active if an owner answered their question.
 func (o *Organization) UnconfirmedUsers() iter.Seq2[*directory.User, *directory.Absence] {
 	return func(yield func(*directory.User, *directory.Absence) bool) {
-		for absence := range absences.indexTree(o, askedAbsences).All() {
+		for absence := range o.AskedAbsences() {
 			if user, ok := o.User(absence.Former.ID); ok && user.AwaitsAnswer() && !yield(user, absence) {
 				return
 			}
@@ -107,11 +136,15 @@ func (o *Organization) UnconfirmedUsers() iter.Seq2[*directory.User, *directory.
 	}
 }
 
-// reapplyRefusals gives an earlier copy of a deleted organization the blocks and the refused accounts that it had in the end.
+// reapplyRefusals gives an earlier copy of a deleted organization the blocks and the answers that it had in the end.
 func (s *State) reapplyRefusals(o *Organization, t *directory.Tombstone) {
 	for _, block := range t.Blocks {
 		blocks.Put(o, &block)
 	}
+	for _, person := range t.BlockedPersons {
+		blockedPersons.Put(o, &person)
+	}
+	o.reapplyDeclinedAccounts(t.DeclinedAccounts)
 	for _, id := range t.RefusedAccounts {
 		if !o.IsAccountRefused(id) {
 			RefusedAccounts.Put(o, &directory.RefusedAccount{ID: id, Created: t.Deleted})
@@ -131,6 +164,9 @@ func (c *checker) checkRestrictions(o *Organization) {
 	for block := range blocks.all(o) {
 		user, exists := o.User(block.User)
 		c.assert(!exists || user.Is(directory.Blocked), "user %s has a block but is not blocked", block.User)
+	}
+	for person := range blockedPersons.all(o) {
+		c.assert(o.HasBlock(person.User), "user %s has the hashes of a blocked person but no block", person.User)
 	}
 	for absence := range absences.all(o) {
 		user := o.UserIncludingDeleted(absence.Former.ID)

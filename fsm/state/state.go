@@ -95,6 +95,7 @@ func (s *State) BeginEntry(at directory.Time) {
 	sweepExpired(s, StagedChanges, nil)
 	sweepByErasing(s, DeletedUsers, s.EraseDeletedUser)
 	sweepExpired(s, erasedUsers, nil)
+	sweepExpired(s, blockedPersons, nil)
 	sweepExpired(s, tombstones, nil)
 	sweepExpired(s, futureUsers, nil)
 	sweepExpired(s, Freezes, nil)

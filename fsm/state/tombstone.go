@@ -159,6 +159,7 @@ func (s *State) PutTombstone(o *Organization, roster *Roster, copyName string, f
 	for account := range o.RefusedAccounts() {
 		t.RefusedAccounts = append(t.RefusedAccounts, account.ID)
 	}
+	t.BlockedPersons, t.DeclinedAccounts = o.listBlockedPersons(), o.listDeclinedAccountsWithoutNames()
 	if s.level >= levels.V0_19 {
 		s.addTombstoneDetails(t, o)
 		t.Credentials = append(t.Credentials, roster.users...)

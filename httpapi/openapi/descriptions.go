@@ -260,6 +260,7 @@ var schemaDescriptions = map[string]string{
 	"RecoveryStep":              "One item that can be restored from a backup, and whether it was restored.",
 	"Reference":                 "The ID that a user or team has in your own database.",
 	"References":                "A request to set reference IDs.",
+	"PrivilegedGroup":           "A group of a reused record that grants more than the default role.",
 	"RefusedAccount":            "An account that an owner has refused.",
 	"RefusedAccounts":           "A page of the identity provider accounts that an owner has refused.",
 	"RegionAdmin":               "A region-wide API key, which has the operator's authority.",

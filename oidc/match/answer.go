@@ -16,7 +16,7 @@ import (
 // NewHold returns the command that stores a result's question. It returns nil if the result is no hold, if the question is the
 // user's own, or if the account's values are too long to be stored.
 func NewHold(o *state.Organization, connection *directory.Connection, id *Identity, result *Result) *command.HoldSignIn {
-	if result.Cause == 0 || result.Cause == directory.HoldChangedExternalID {
+	if result.Cause == 0 || result.Cause.IsAboutUser() {
 		return nil
 	}
 	m := newMatcherIn(nil, o, connection, id)
@@ -84,7 +84,7 @@ func IsOpen(view *state.View, o *state.Organization, hold *directory.Hold) bool 
 		})
 	}
 	cause := Decide(view, connection, new(IdentityOf(&hold.HeldAccount))).Cause
-	return cause != 0 && cause != directory.HoldChangedExternalID
+	return cause != 0 && !cause.IsAboutUser()
 }
 
 // UserWithID returns the SCIM user whose externalId is an account's ID, or nil.

@@ -66,7 +66,7 @@ func (c *LinkChecker) Check(link *directory.Link) Finding {
 	}
 	m := newMatcherIn(c.view, c.o, connection, new(repeatSignIn(connection, link)))
 	next := m.decide()
-	if next.Refusal == RefusedAccount {
+	if next.Refusal == RefusedAccount || next.Refusal == Declined {
 		return Finding{}
 	}
 	outcome := outcomeFor(user, &next)

@@ -30,6 +30,7 @@ const (
 	Blocked        // an owner has blocked the user
 	RefusedAccount // an owner has refused the account
 	NeedsSignIn    // only a sign-in with a browser can settle whose account an identity assertion names
+	Declined       // an owner has said that the account is a different person than the user
 )
 
 // Result is a user, a new user, a refusal or a hold.
@@ -41,7 +42,7 @@ type Result struct {
 	NewUser *command.UserFields // the user to create just in time; User is then nil
 
 	Cause      directory.HoldCause // why the sign-in is held; 0 if it is not
-	Candidates []*directory.User   // for a hold, the existing or deleted users whose account it may be; the first is User
+	Candidates []*directory.User   // for a hold, the existing or deleted users whose account it may be; the first is User; may be empty
 
 	// Evidence says why the account belongs to the user. An existing link keeps its own, unless rule 2 vouches for it.
 	Evidence directory.Evidence
@@ -163,15 +164,19 @@ func (m *matcher) applyLimits() *verdict {
 }
 
 func (m *matcher) isRefused(subject string) bool {
+	return m.hasAnswer(subject, func(account *directory.Account) bool {
+		return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, account))
+	})
+}
+
+// hasAnswer reports whether an owner's answer is stored for the account, in any form that it can have under a subject.
+func (m *matcher) hasAnswer(subject string, isStored func(*directory.Account) bool) bool {
 	account := m.account(directory.Account{}, nil, subject)
-	isRefused := func() bool {
-		return m.o.IsAccountRefused(directory.RefusedAccountID(m.connection.Issuer, subject, &account))
+	if found := isStored(&account); found || account.Other.Subject == "" {
+		return found
 	}
-	if refused := isRefused(); refused || account.Other.Subject == "" {
-		return refused
-	}
-	account.Other = directory.AccountID{} // An old link did not record the second ID, so its account was refused without it.
-	return isRefused()
+	account.Other = directory.AccountID{} // An old link did not record the second ID, so the answer was stored without it.
+	return isStored(&account)
 }
 
 // checkUserLimits returns the reason why the account cannot get a user, or 0. A link outlasts a move to another connection.
@@ -210,18 +215,28 @@ func (m *matcher) conclude(rule directory.Rule, v *verdict) Result {
 	case v.user.Is(directory.Unconfirmed):
 		return Result{
 			Rule: directory.RuleHeld, Refusal: Inactive, User: v.user,
-			Cause: directory.HoldChangedExternalID, Candidates: []*directory.User{v.user},
+			Cause: m.o.QuestionAbout(v.user), Candidates: []*directory.User{v.user},
 		}
+	case m.isDifferentPerson(v.user):
+		return m.concludeHold(hold(directory.HoldNewAccount, LinkConflict, v.user))
+	case m.isErasedBlockedPerson(v.user):
+		return m.concludeHold(hold(directory.HoldErasedAccount, Inactive, v.user))
 	}
 	return m.describeSignIn(rule, v)
 }
 
-// concludeHold asks only about users to whom an owner could link the account.
+// concludeHold asks only about users to whom an owner could link the account, and only what no owner has answered.
 func (m *matcher) concludeHold(v *verdict) Result {
+	if len(v.candidates) == 0 {
+		return Result{Rule: directory.RuleHeld, Refusal: v.refusal, Cause: v.cause}
+	}
 	first := v.candidates[0]
 	candidates := slices.DeleteFunc(v.candidates, func(user *directory.User) bool { return m.checkUserLimits(user) != 0 })
 	if len(candidates) == 0 {
 		return Result{Rule: directory.RuleLimits, Refusal: m.checkUserLimits(first), User: first}
+	}
+	if m.isAnswered(v.cause, candidates) {
+		return Result{Rule: directory.RuleLimits, Refusal: Declined}
 	}
 	return Result{
 		Rule: directory.RuleHeld, Refusal: v.refusal, User: candidates[0],

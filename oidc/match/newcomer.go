@@ -32,6 +32,9 @@ func (m *matcher) applyNewcomer() *verdict {
 	if len(m.findPossibleDuplicates()) > 0 {
 		return nil
 	}
+	if m.isErasedAccount() && !m.wouldBeRestricted() {
+		return hold(directory.HoldErasedAccount, NotProvisioned)
+	}
 	return &verdict{newUser: m.newUser(), evidence: directory.EvidenceJustInTime}
 }
 

@@ -99,7 +99,8 @@ func (p *pairing) isRefused(id string) bool {
 // isDeclined reports whether an owner has said that an account is not a user's.
 func (p *pairing) isDeclined(id string, user *directory.User) bool {
 	hold := p.holds[id]
-	return hold != nil && hold.Declined && slices.Contains(hold.Candidates, user.ID)
+	return hold != nil && hold.Declined && slices.Contains(hold.Candidates, user.ID) ||
+		p.o.IsDifferentPerson(directory.GoogleIssuer, id, &directory.Account{Source: directory.SourceSub}, user.ID)
 }
 
 // holdersOf returns the users whose user name or primary address is the account's address.

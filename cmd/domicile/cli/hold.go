@@ -74,7 +74,8 @@ func newHoldResolveCommand(t *target) *cobra.Command {
 		Long: "same-person links the account to a user, and unlinks that user's other account. different-person creates a user if the\n" +
 			"connection allows just-in-time users, or if directory sync has reused a record. refuse keeps the account out.\n\n" +
 			"For the cause google_account, different-person lets the next run of the Google Workspace sync create the user. The person\n" +
-			"sees no reference until they sign in with Google.",
+			"sees no reference until they sign in with Google.\n\n" +
+			"For the cause blocked_person, different-person activates the new user, and the other answers block them.",
 		Example: "domicile hold resolve acme HOLD-ID same-person\ndomicile hold resolve acme HOLD-ID different-person --delete-holder",
 		Args:    ValidateArgs(cobra.ExactArgs(3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -100,6 +101,7 @@ func newHoldResolveCommand(t *target) *cobra.Command {
 	flags.StringVar(&in.Reference, "reference", "", "the code that the person sees; required if the user is an owner")
 	flags.BoolVar(&in.DeleteHolder, "delete-holder", false, "delete the user who has the account's address")
 	flags.StringVar(&in.HolderEmail, "holder-email", "", "give the user who has the account's address this one instead")
+	flags.StringArrayVar(&in.KeepGroups, "keep-group", nil, "ID of a privileged group that the new user of a reused record keeps")
 	flags.Uint64Var(&in.Version, "version", 0, "fail if the held sign-in has changed since 'domicile hold get' showed this version")
 	flags.BoolVar(&in.DryRun, "dry-run", false, "show the result without changing anything")
 	return cmd
@@ -118,6 +120,16 @@ func newAnswerTable(done *api.HoldAnswered) table {
 		if id != "" {
 			rows = append(rows, []string{label, id})
 		}
+	}
+	for _, group := range done.PrivilegedGroups {
+		label, roles := "left group", slices.Clone(group.Roles)
+		if group.Kept {
+			label = "kept group"
+		}
+		for _, team := range group.Teams {
+			roles = append(roles, "administrator of "+team)
+		}
+		rows = append(rows, []string{label, fmt.Sprintf("%s (%s): %s", group.Name, group.ID, strings.Join(roles, ", "))})
 	}
 	if done.DryRun {
 		rows = append(rows, []string{"dry run", "nothing was changed"})

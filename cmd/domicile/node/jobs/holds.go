@@ -104,7 +104,7 @@ func (c emailComposer) countQuestions(view *state.View, o *state.Organization) (
 		facts = append(facts, mail.Fact{Title: c.Text("Questions of the Google Workspace sync"), Text: strconv.Itoa(atGoogle)})
 	}
 	if users > 0 {
-		facts = append(facts, mail.Fact{Title: c.Text("Users with a changed external ID"), Text: strconv.Itoa(users)})
+		facts = append(facts, mail.Fact{Title: c.Text("Users waiting"), Text: strconv.Itoa(users)})
 	}
 	return facts, accounts+users == 0
 }
