@@ -239,6 +239,7 @@ var auditEvents = map[string]string{
 	"user.blocked":                       "{actor} blocked {subject}",
 	"user.changed":                       "{actor} updated {subject}",
 	"user.removed_from_group":            "{actor} removed {subject} from a group",
+	"user.cleared":                       "{actor} answered that {subject} is not someone who was blocked",
 	"user.confirmed":                     "{actor} confirmed that {subject} is the same person as before",
 	"user.created":                       "{subject} was added",
 	"user.deleted":                       "{actor} deleted {subject}",

@@ -24,13 +24,12 @@ func (tx *txn) askAboutBlockedPersons(o *state.Organization, user *directory.Use
 // answerAboutBlockedPerson activates a user who is somebody else, and otherwise blocks them.
 func (tx *txn) answerAboutBlockedPerson(o *state.Organization, user *directory.User, isOther bool) (command.Result, *directory.Error) {
 	absence, _ := o.Absence(user.ID)
+	o.EndAbsence(user.ID)
 	if isOther {
-		o.EndAbsence(user.ID)
 		tx.setRestrictions(o, user, user.Restrictions&^directory.Unconfirmed, directory.HoldDifferentPerson)
-		tx.audit("user.confirmed", string(user.ID), "")
+		tx.audit("user.cleared", string(user.ID), "")
 		return tx.resultForChange(user.Created), nil
 	}
-	o.EndAbsence(user.ID)
 	tx.setRestrictions(o, user, user.Restrictions&^directory.Unconfirmed|directory.Blocked, directory.HoldSamePerson)
 	o.PutBlock(user)
 	// With several blocked people, the answer does not say whose hashes an unblocking may end.

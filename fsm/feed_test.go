@@ -148,6 +148,10 @@ func mirrorFromView(v *state.View) *mirror {
 		}
 		for user := range o.AllUsers() {
 			access := o.DeriveAccess(user, 0) // expired grants still apply until the ledger removes them
+			if absence, _ := o.Absence(user.ID); v.Level() >= levels.V0_43 && user.Is(directory.Unconfirmed) && absence.Blocked == nil {
+				user = new(*user)
+				user.UserName = absence.Former.UserName
+			}
 			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) +
 				o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)

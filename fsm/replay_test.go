@@ -226,6 +226,10 @@ var replays = []replay{
 		"replace_user_5", "block_user", "confirm_user_2", "hold_sign_in", "remind_holds", "decline_hold", "allow_account", "link_account",
 		"allow_takeover", "note_new_ids", "record_refusals_3",
 	}},
+	{"replay_26_decisions", false, []string{
+		"raise_level_26", "create_organization", "create_user_7", "put_connection_8", "replace_user_3", "replace_user_4", "block_user",
+		"confirm_user_3", "create_user_10", "confirm_user_4", "hold_sign_in", "decline_hold",
+	}},
 	{"replay_25_credentials", true, []string{
 		"raise_level_25", "create_organization", "create_client", "create_token", "touch_tokens", "delete_client", "mark_credential_retired",
 	}},

@@ -28,6 +28,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_42
 		case slices.Contains(level22Samples, p) && p.Kind() == command.KindPutLink:
 			want = levels.V0_11
+		case slices.Contains(decisionSamples, p):
+			want = levels.V0_43
+		case p == namesakeSample:
+			want = levels.First
 		case p == reinvitationSample:
 			want = levels.V0_5
 		case p == googleExclusionSample:

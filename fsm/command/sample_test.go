@@ -237,7 +237,8 @@ func allSamples() []command.Payload {
 		level12Samples, []command.Payload{autoActivatedRequest}, level13Samples, level14Samples, level15Samples, level16Samples,
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
 		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
-		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples)
+		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples,
+		decisionSamples, []command.Payload{namesakeSample})
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -88,6 +88,7 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 				GoogleSyncs.Put(o, &directory.GoogleSync{Organization: "acme"})
 				futureUsers.Put(s, &futureUser{ID: "ada", At: 9999, Seq: 1})
 				o.BindGoogleAccount("1001", slices.Collect(o.AllUsers())[0].ID)
+				blockedPersons.Put(o, &directory.BlockedPerson{Organization: "acme", User: "erased", Hashes: []string{"hash"}, Erased: 1})
 				c.apply(s, o)
 				if s.Publish().Check() == nil {
 					t.Errorf("frame %d: Check did not detect that %s", table.tag(), c.name)

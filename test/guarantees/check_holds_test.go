@@ -11,7 +11,7 @@ import (
 // holdModel records the questions to the owners, and what owners have decided.
 type holdModel struct {
 	held     map[string]*heldSignIn // by the ID of the hold
-	declined []*assertion           // the accounts that are none of their candidates', but could not get a user
+	declined []*assertion           // the accounts that are none of their candidates'
 	refused  map[string]*assertion  // by the ID of the refused account
 	// everRefused also holds the accounts that were allowed again. A restore without a copy may refuse them again.
 	everRefused map[string]*assertion
@@ -55,7 +55,9 @@ func candidateIDs(hold object) (ids []string) {
 	return ids
 }
 
-func isAboutUser(hold object) bool { return hold["cause"] == "changed_external_id" }
+func isAboutUser(hold object) bool {
+	return hold["cause"] == "changed_external_id" || hold["cause"] == "blocked_person"
+}
 
 // recordHold checks that the API lists a held sign-in, and records whose it is.
 func (t *transition) recordHold() {
@@ -123,17 +125,30 @@ func (m *holdModel) isExternalIDBlocked(id string) bool {
 // checkRestrictions checks blocks, unconfirmed users and refused accounts.
 func (t *transition) checkRestrictions() {
 	t.recordBlocks()
+	t.recordDifferences()
 	t.recordRefusals()
+	t.checkDifferences()
 	t.recordAbsencesOfDeletedUsers()
 	if t.deletedWithoutCopy {
 		t.forgetAbsencesSinceBackup()
 	}
+	var answered []string
 	for _, user := range t.after.resources["user"] {
 		t.checkBlock(user)
-		t.checkAbsence(user)
+		if _, waited := t.suspects[user.id()]; t.checkBlockedPerson(user) {
+			delete(t.absentAs, user.id())
+		} else if waited {
+			answered = append(answered, user.id())
+		} else {
+			t.checkAbsence(user)
+		}
 		if user.getBool("blocked") || user.getBool("unconfirmed") {
 			t.checkRestrictedUser(user)
 		}
+	}
+	t.recordBlockedPeople()
+	for _, id := range answered {
+		delete(t.suspects, id)
 	}
 }
 
@@ -153,7 +168,7 @@ func (t *transition) recordBlocks() {
 }
 
 // checkBlock checks that a user is blocked exactly if an owner has blocked them, an earlier user with their externalId, or the user
-// whom they supersede.
+// whom they supersede. checkBlockedPerson covers a new user with their account or address.
 func (t *transition) checkBlock(user object) {
 	id, externalID := user.id(), user.getString("external_id")
 	old := t.before.findResource("user", id)
@@ -262,7 +277,9 @@ func (t *transition) recordRefusals() {
 	for _, account := range t.after.resources["refused account"] {
 		id := account.id()
 		switch {
-		case t.refused[id] != nil, account.getBool("declined"):
+		case t.refused[id] != nil:
+		case account.getBool("declined"):
+			t.checkDeclinedAccount(account)
 		case t.refuses != nil:
 			t.refused[id], t.everRefused[id] = t.refuses, t.refuses
 		case t.deletedWithoutCopy && t.everRefused[id] != nil:
@@ -290,7 +307,13 @@ func (t *transition) isKeptByHold(marker string) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(t.everRefused)), func(a *assertion) bool {
+	refused := slices.Collect(maps.Values(t.everRefused))
+	for _, d := range t.differences {
+		if !t.erased[d.user] {
+			refused = append(refused, d.assertion)
+		}
+	}
+	return slices.ContainsFunc(refused, func(a *assertion) bool {
 		return strings.Contains(a.address+a.unverifiedAddress, marker) && !namesErasedUser(a)
 	})
 }

@@ -28,6 +28,8 @@ func (t *transition) checkSignIn() {
 		t.checkRefusal()
 	case t.isRefusedAccount(attempt.sent):
 		t.fail(revocations, "a refused account has signed in", "%v", attempt.sent)
+	case t.isDifferentPerson(attempt.sent, attempt.user):
+		t.fail(revocations, "an account has signed in as a user who is a different person", "%s", t.describeSignIn())
 	case user == nil:
 		t.checkNewUser()
 	default:
@@ -101,6 +103,7 @@ func (m *identityModel) isRecognizedBy(sent *assertion) func(object) bool {
 // checkNewUser checks that a person gets a new user only if nothing connects them with a user that they have or had.
 func (t *transition) checkNewUser() {
 	t.succeeded["sign-in as a new user"]++
+	t.checkNotErased()
 	own := t.before.filterUsers(t.belongsTo(t.signIn.person))
 	for _, user := range own {
 		switch {
@@ -122,6 +125,10 @@ func (t *transition) checkHeldSignIn() {
 	t.succeeded["held sign-in"]++
 	sent := t.signIn.sent
 	users := t.before.filterUsers(t.isPointedToBy(sent))
+	if t.mayBeErasedOrBlocked(sent) && t.isHeldFor("erased_account", "blocked_person") {
+		t.succeeded["held sign-in of an erased or blocked person"]++
+		return
+	}
 	if len(users) == 0 {
 		t.fail(noLockOut, "a sign-in that points to nobody was held", "%s", t.describeSignIn())
 	}

@@ -43,6 +43,7 @@ type model struct {
 	agentConnections map[string]string     // the connection through which each agent was connected
 	identityModel
 	holdModel
+	decisionModel
 	connectionModel
 	groupModel
 }
@@ -55,6 +56,7 @@ func newModel() model {
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
 		holdModel:       newHoldModel(),
+		decisionModel:   newDecisionModel(),
 		connectionModel: connectionModel{former: map[string]*formerConnection{}, backedUp: map[string]*observation{}},
 		groupModel: groupModel{
 			namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}, claimArrived: map[string]string{},
@@ -120,6 +122,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkProviders()
 		t.checkRevocations()
 		t.checkErasure()
+		t.recordErasureTimes()
 		t.checkAgents()
 		t.checkSignInGroups()
 		t.checkOverrides()

@@ -48,7 +48,9 @@ func (w *world) compareMirrors() {
 				group := o.now.findResource("group", f.field)
 				return f.kind == "group member" && group != nil && !isFromSignIn(group)
 			})
-			if differences := diffFacts(o.expectedMirrorFacts(), mirrored); len(differences) > 0 {
+			expected := o.expectedMirrorFacts()
+			w.showFormerPeople(o, expected, mirrored)
+			if differences := diffFacts(expected, mirrored); len(differences) > 0 {
 				w.fail(feed, "the mirror differs in "+differences[0].kind+" "+differences[0].field,
 					"changes from the region to the mirror: %v", differences)
 			}

@@ -100,8 +100,10 @@ type ownersWord struct {
 	confirms         []string                 // IDs of unconfirmed users
 	blocks, unblocks string                   // user IDs
 	refuses          *assertion
-	separates        string // Google's ID of an account that is none of its candidates'
-	allows           string // the ID of a refused account
+	declines         *heldSignIn // an account that is none of its candidates'
+	identifies       string      // the ID of a new user who is a blocked person
+	separates        string      // Google's ID of an account that is none of its candidates'
+	allows           string      // the ID of a refused account
 }
 
 // A stepContext holds the state of a step while it runs.

@@ -85,8 +85,8 @@ func TestRestore_returnsADeletedOrganizationWithoutLegacyValuesThatAreTaken(t *t
 	})
 }
 
-// An owner says that an account is not Dan's, and no user can be created for it. That answer is about one provider's account.
-func TestRestore_ofAnotherProviderEndsADeclinedHold(t *testing.T) {
+// An owner says that an account is not Dan's, and no user can be created for it. The answer outlasts the connection's provider.
+func TestRestore_ofAnotherProviderAndItsUndoKeepADeclinedAccount(t *testing.T) {
 	t.Parallel()
 	runScript(t, 1, func(sc *stepContext) {
 		dan := sc.people[3]
@@ -101,9 +101,26 @@ func TestRestore_ofAnotherProviderEndsADeclinedHold(t *testing.T) {
 			t.Fatalf("the answer left the accounts %v, want one that is declined", before.resources["refused account"])
 		}
 		sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)
-		if left := sc.now.resources["refused account"]; len(left) > 0 {
-			t.Errorf("after the undo, the accounts %v are declined", left)
+		if left := sc.now.resources["refused account"]; len(left) != 1 {
+			t.Errorf("after the undo, the accounts %v are declined, want one", left)
 		}
+		sc.expectOutcome(hire, "not_provisioned")
+	})
+}
+
+// A new hire has Dan's address and another NameID. After the undo, Dan has no link that would hold the new hire's sign-in.
+func TestUndo_doesNotLetADifferentPersonSignInByAddress(t *testing.T) {
+	t.Parallel()
+	runScript(t, 1, func(sc *stepContext) {
+		dan := sc.people[3]
+		sc.linkByName(dan, (*person).loginName)
+		connection := sc.now.connectionsFor(dan.mailbox.domain)[0].id()
+		sc.mustRun(do.UpdateConnection.Spec, object{"just_in_time": false}, connection)
+		hire := sc.newPerson(dan.mailbox)
+		dan.employed, hire.login = false, sc.handles[7]
+		sc.newSubstep().withActor(operator).answerTruthfully(sc.expectOutcome(hire, "held").hold)
+		before, also := sc.now, []string{connection}
+		sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)
 		sc.expectOutcome(hire, "not_provisioned")
 	})
 }

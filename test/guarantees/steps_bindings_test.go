@@ -62,7 +62,7 @@ func (o *organization) isLinkedToBlockedUser(account string) bool {
 // separateAccount answers "different person", and frees the address. The next run must not ask again, nor keep the account out.
 func (sc *stepContext) separateAccount(hold object, h *heldSignIn) {
 	holders := slices.DeleteFunc(hold.getObjects("candidates"), func(c object) bool { return !c.getBool("has_address") })
-	intent := ownersWord{separates: h.subject()}
+	intent := ownersWord{separates: h.subject(), declines: declining(hold, h)}
 	var answered response
 	if len(holders) == 1 {
 		if p := sc.personOf(sc.now.findUser(holders[0].getString("user"))); p.employed {
@@ -76,7 +76,6 @@ func (sc *stepContext) separateAccount(hold object, h *heldSignIn) {
 		return
 	}
 	sc.requireResolved(hold, answered)
-	sc.declined = append(sc.declined, h.assertion)
 	if sc.workspace.stoppedRun != nil {
 		return
 	}

@@ -74,6 +74,10 @@ func (sc *stepContext) answerTruthfully(id string) {
 	if hold == nil {
 		return
 	}
+	if hold["cause"] == "blocked_person" {
+		sc.answerAboutBlockedPerson(hold)
+		return
+	}
 	if isAboutUser(hold) {
 		sc.answerAboutUser(hold)
 		return
@@ -199,11 +203,13 @@ func (sc *stepContext) expectSignInAs(answered object, p *person, seen *assertio
 // answerDifferentPerson gives the user who has the account's address their true one. If that is not possible, it deletes them.
 func (sc *stepContext) answerDifferentPerson(hold object, h *heldSignIn) {
 	if !hold.getBool("creates_user") {
-		sc.requireResolved(hold, sc.resolve(hold, ownersWord{}, object{"answer": "different_person"}))
-		sc.declined = append(sc.declined, h.assertion)
+		sc.requireResolved(hold, sc.resolve(hold, ownersWord{declines: declining(hold, h)}, object{"answer": "different_person"}))
 		return
 	}
 	intent := ownersWord{newcomer: h.person, linked: map[string]*knownAccount{"": {assertion: h.assertion, person: h.person}}}
+	if !hold.getBool("splits_user") {
+		intent.declines = declining(hold, h)
+	}
 	holders := sc.now.filterResources("user", func(user object) bool { return namesOf(user).isPrimary(h.address) })
 	var answered response
 	if len(holders) == 1 && sc.personOf(holders[0]).employed {
@@ -226,9 +232,7 @@ func (sc *stepContext) answerAboutUser(hold object) {
 	if p := sc.successors[id]; p != nil {
 		delete(sc.successors, id)
 		sc.absentAs[id] = unknownExternalID // The deleted user may be restored.
-		answered := sc.resolve(hold, ownersWord{newcomer: p}, object{"answer": "different_person"})
-		sc.requireResolved(hold, answered)
-		user := sc.now.findResource("user", answered.decodeJSON().getString("user"))
+		user := sc.splitRecord(hold, p)
 		if user["reference_id"] != nil || strings.Contains(string(sc.now.access[user.id()]), `"grant"`) {
 			sc.fail(rightPerson, "the next holder of a record got the former one's access", "%s", sc.now.access[user.id()])
 		}
@@ -484,6 +488,7 @@ var holdSteps = []stepKind{
 	{1, (*stepContext).moveAccount},
 	{2, (*stepContext).blockUser},
 	{2, (*stepContext).unblockUser},
+	{2, (*stepContext).returnAfterErasure},
 	{2, (*stepContext).allowAccount},
 	{1, (*stepContext).allowTakeover},
 	{1, func(sc *stepContext) { sc.provision(sc.personOf(sc.pickResource("user", fieldIs("source", "jit")))) }},

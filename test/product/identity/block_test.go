@@ -27,10 +27,11 @@ func TestBlock_isNotEvadedByAnAdministratorWhoDeletesTheUser(t *testing.T) {
 		t.Errorf("the invitation gave %v, and the change of address %v", inviteErr, changeErr)
 	}
 	c.want(oidc.ReasonInactive, c.account(ann))
-	c.want(regiontest.MustRunAsOwner(c.tenant, api.Do.InviteUser, invitation, "").ID, c.account(ann))
+	regiontest.MustRunAsOwner(c.tenant, api.Do.InviteUser, invitation, "")
+	c.want(directory.HoldBlockedPerson, c.account(ann))
 }
 
-func TestBlock_outlastsAnErasureOnlyByTheExternalID(t *testing.T) {
+func TestBlock_outlastsAnErasure(t *testing.T) {
 	t.Parallel()
 	blockAndErase := func(s setup) (*company, idpAccount) {
 		c := newCompany(t, s)
@@ -42,5 +43,5 @@ func TestBlock_outlastsAnErasureOnlyByTheExternalID(t *testing.T) {
 	c, account := blockAndErase(withID)
 	c.want(oidc.ReasonBlocked, account)
 	c, account = blockAndErase(withNameID)
-	c.wantNewUser(account)
+	c.want(directory.HoldBlockedPerson, account)
 }

@@ -392,7 +392,7 @@ func TestIdentity_aliasTakesNoInvitation(t *testing.T) {
 	}
 }
 
-func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
+func TestIdentity_deletedUserStaysOutAfterARenameAndAnErasure(t *testing.T) {
 	forBothReleases(t, func(t *testing.T, byOldRelease bool) {
 		forEachWorkforce(t, func(t *testing.T, w *workforce) {
 			ann, account := w.addRenamedUser("p1", byOldRelease)
@@ -403,7 +403,7 @@ func TestIdentity_deletedUserStaysOutAfterARenameUntilErased(t *testing.T) {
 			if retired := w.State().RetiredLinksOf(directory.ResourceID(ann)); len(retired) != 0 {
 				t.Errorf("the erasure left %+v", retired)
 			}
-			w.wantNewUser(account)
+			w.wantNewUserAfterAnswer(directory.HoldErasedAccount, account)
 		})
 	})
 }
