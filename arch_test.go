@@ -64,7 +64,7 @@ var importTable = map[string][]string{
 	"fsm/command":   {"fsm/directory", "fsm/levels", "fsm/record", "fsm/wire", "internal/seal"},
 	"fsm/packed":    {"fsm/directory", "fsm/tree", "fsm/wire"},
 	"fsm/state":     {"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire", "internal/collections"},
-	"fsm/feed":      {"fsm/directory", "fsm/state"},
+	"fsm/feed":      {"fsm/directory", "fsm/levels", "fsm/state"},
 
 	"service":    serviceImports,
 	"authserver": {"fsm/directory", "internal/..."},

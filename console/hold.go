@@ -199,7 +199,7 @@ func (h holdView) DifferentPersonText() string {
 	case h.CreatesUser:
 		return "The account gets a new user, with none of the roles, teams or data of an existing one."
 	}
-	return "No user is created, because the connection cannot create one for this account, or because directory sync manages the user who has its address. The account cannot sign in until your identity provider provisions a user for it. It never signs in as one of these users, unless you take the answer back."
+	return "No user is created, because the connection cannot create one for this account, or because directory sync manages the user who has its address. The account cannot sign in until your identity provider provisions a user for it. It stays apart from the users in this question, unless you take the answer back."
 }
 
 // RefusalText says in English what the answer "refuse" does.

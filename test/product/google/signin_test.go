@@ -71,9 +71,9 @@ func TestSignIn_refusesAnErasedLeaverBeforeARunFindsTheAccount(t *testing.T) {
 	}
 }
 
-func TestSignIn_createsAnErasedUserAgainWithoutASync(t *testing.T) {
+func TestSignIn_holdsAnErasedUsersAccountWithoutASync(t *testing.T) {
 	w := newWorkspace(t, "ann")
 	w.signIn("ann")
 	regiontest.MustRunAsOwner(w.Tenant, do.DeleteUser, api.UserDeletion{Erase: true}, string(w.user("ann").ID))
-	w.signIn("ann")
+	w.wantRefused("ann", oidc.ReasonHeld)
 }

@@ -8,7 +8,7 @@ import (
 	"domicile/test/product/regiontest"
 )
 
-func TestHeldSignIn_isHeldAgainAfterAMoveOrADeletionUnlessItWasRefused(t *testing.T) {
+func TestHeldSignIn_isHeldAgainAfterAMoveOrADeletionUnlessItWasAnswered(t *testing.T) {
 	t.Parallel()
 	transfers := map[string]func(*testing.T, *regiontest.SAMLOrg){
 		"moved": func(t *testing.T, o *regiontest.SAMLOrg) {
@@ -22,7 +22,7 @@ func TestHeldSignIn_isHeldAgainAfterAMoveOrADeletionUnlessItWasRefused(t *testin
 		},
 	}
 	for name, transfer := range transfers {
-		for answer, want := range map[string]string{"none": "held", "different_person": "held", "refuse": "account_refused"} {
+		for answer, want := range map[string]string{"none": "held", "different_person": "not_provisioned", "refuse": "account_refused"} {
 			t.Run(name+" with the answer "+answer, func(t *testing.T) {
 				o := regiontest.NewSAMLOrg(t, "")
 				o.EnableBackups()

@@ -93,7 +93,7 @@ func TestHoldReminder_coversAUserWithAChangedExternalID(t *testing.T) {
 	env.MustApply("acme", &command.ReplaceUser{ID: "cy", UserFields: newContractor(false, "new")})
 	env.wantEmail(2 * time.Hour) // Nobody waits while the user is deactivated.
 	env.MustApply("acme", &command.ReplaceUser{ID: "cy", UserFields: newContractor(true, "new")})
-	env.wantEmail(time.Hour, "Benutzer mit geänderter externer ID: 1")
+	env.wantEmail(time.Hour, "Wartende Benutzer: 1")
 	env.wantEmail(2 * fullDay)
 }
 
