@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"domicile/fsm/command"
@@ -182,4 +183,16 @@ func TestDecisions_applyToAnOlderCopyOfADeletedOrganization(t *testing.T) {
 	if !o.IsDifferentPerson(hold.Issuer, "new", &hold.Account, userID(0)) || len(o.BlockedPersonsLike(blocked)) != 1 {
 		t.Error("the copy lacks the answer or the blocked person")
 	}
+}
+
+func TestDifferentPerson_isRejectedAboveTheLimit(t *testing.T) {
+	l, version := newLedgerWithHold(t)
+	for i := range directory.MaxRefusedAccounts {
+		subject := strconv.Itoa(i)
+		l.send(l.newCommand("acme", l.holdCommand(subject)), l.newCommand("acme", &command.DeclineHold{ID: directory.HoldID("connection", subject)}))
+	}
+	l.mustReject("acme", &command.DeclineHold{ID: directory.HoldID("connection", "new")}, directory.KindTooLarge)
+	l.mustReject("acme", &command.LinkAccount{
+		Connection: "connection", Subject: "new", HoldVersion: version, User: userID(1), Create: true, Profile: new(testUserFields(1, true)),
+	}, directory.KindTooLarge)
 }
