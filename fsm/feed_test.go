@@ -148,6 +148,10 @@ func mirrorFromView(v *state.View) *mirror {
 		}
 		for user := range o.AllUsers() {
 			access := o.DeriveAccess(user, 0) // expired grants still apply until the ledger removes them
+			if absence, _ := o.Absence(user.ID); v.Level() >= levels.V0_43 && user.Is(directory.Unconfirmed) && absence.Blocked == nil {
+				user = new(*user)
+				user.UserName = absence.Former.UserName
+			}
 			m.users[organization+string(user.ID)] = formatMirrorUser(user, o.Phone(user.Number)) +
 				o.ReferenceID(directory.ReferenceUser, string(user.ID)) +
 				" | " + formatMirrorRoles(access.Role, access.Roles)
@@ -300,7 +304,7 @@ func TestFeed_snapshotIsUnchangedAfterRestart(t *testing.T) {
 	f, _ := newRandomRegion(t, 0, 100)
 	for restarted := range cloneViaSnapshot(t, f).View().Organizations() {
 		o, _ := f.View().Organization(restarted.Record().ID)
-		if got, want := feed.SnapshotEvents(restarted, 0), feed.SnapshotEvents(o, 0); len(got) != len(want) || len(got) == 0 {
+		if got, want := feed.SnapshotEvents(restarted, levels.Max, 0), feed.SnapshotEvents(o, levels.Max, 0); len(got) != len(want) || len(got) == 0 {
 			t.Errorf("%d rows after a restart, %d before", len(got), len(want))
 		}
 	}

@@ -33,6 +33,7 @@ var migrations = []migration{
 	{level: levels.V0_43, ledger: (*txn).beginKeyGracePeriods},
 	{level: levels.V0_43, organization: (*txn).recordInvitationSenders},
 	{level: levels.V0_43, ledger: (*txn).markEarlierLeavers},
+	{level: levels.V0_43, organization: (*txn).storeDecisions},
 }
 
 // writing wraps a migration that changes the organization. The others spare the ledger a copy of each one.

@@ -34,6 +34,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.First
 		case p == scimCreateSamples[1], p.Kind() == command.KindClearBreakGlassMark:
 			want = levels.V0_43
+		case slices.Contains(decisionSamples, p):
+			want = levels.V0_43
+		case p == namesakeSample:
+			want = levels.First
 		case p == reinvitationSample:
 			want = levels.V0_5
 		case slices.Contains(googleLeavingSamples, p):

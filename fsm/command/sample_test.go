@@ -238,8 +238,7 @@ func allSamples() []command.Payload {
 		level17Samples, level18Samples, []command.Payload{switchBackSample}, level19Samples, level20Samples, level21Samples,
 		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
 		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples, holderSamples, googleLeavingSamples,
-		scimCreateSamples,
-		breakGlassSamples)
+		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample})
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

@@ -76,6 +76,9 @@ type Tombstone struct {
 	Blocks          []Block
 	RefusedAccounts []string // see RefusedAccountID
 	BreakGlassMarks []BreakGlassMark
+
+	BlockedPersons   []BlockedPerson
+	DeclinedAccounts []DeclinedAccount // without addresses and actors
 }
 
 // Safeguards are the settings that restrict access to an organization and its data.

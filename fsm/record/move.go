@@ -69,7 +69,11 @@ func Tombstone(f wire.Fields, t *directory.Tombstone) {
 			wire.Int(f, &t.AgentLifetime)
 			f.Bool(&t.LongGrantsWithoutSync)
 			wire.TextList(f, &t.ForbiddenApplications)
-			f.Later(levels.V0_43, func(f wire.Fields) { wire.List(f, &t.BreakGlassMarks, BreakGlassMark) })
+			f.Later(levels.V0_43, func(f wire.Fields) {
+				wire.List(f, &t.BreakGlassMarks, BreakGlassMark)
+				wire.List(f, &t.BlockedPersons, BlockedPerson)
+				wire.List(f, &t.DeclinedAccounts, DeclinedAccount)
+			})
 		})
 	})
 }

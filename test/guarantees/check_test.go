@@ -44,6 +44,7 @@ type model struct {
 	senders          map[string]actor      // who answers for each pending invitation, by the ID of the invited user
 	identityModel
 	holdModel
+	decisionModel
 	connectionModel
 	groupModel
 }
@@ -56,6 +57,7 @@ func newModel() model {
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
 		holdModel:       newHoldModel(),
+		decisionModel:   newDecisionModel(),
 		connectionModel: connectionModel{former: map[string]*formerConnection{}, backedUp: map[string]*observation{}},
 		groupModel: groupModel{
 			namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}, claimArrived: map[string]string{},
@@ -124,6 +126,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkKeysAndLinks()
 		t.checkInvitations()
 		t.checkErasure()
+		t.recordErasureTimes()
 		t.checkAgents()
 		t.checkSignInPolicy()
 		t.checkSignInGroups()
