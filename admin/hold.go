@@ -15,23 +15,28 @@ import (
 	"domicile/service/paging"
 )
 
-// question is a held sign-in, or an unconfirmed user. Owners see and answer both alike.
+// question is a held sign-in, an unconfirmed user or a twin. Owners see and answer all alike.
 type question struct {
 	id      string
 	version uint64
 	cause   directory.HoldCause
 	first   directory.Time
 
-	hold    *directory.Hold // nil for an unconfirmed user
-	user    *directory.User // the unconfirmed user
+	hold    *directory.Hold // nil for a question about a user
+	user    *directory.User // that user
 	absence *directory.Absence
+	twins   []directory.ResourceID // the SCIM users who may be the same person
 }
 
 func newHoldQuestion(hold *directory.Hold) question {
 	return question{id: hold.ID, version: hold.Version, cause: hold.Cause, first: hold.First, hold: hold}
 }
 
-func newUserQuestion(user *directory.User, absence *directory.Absence) question {
+func newUserQuestion(o *state.Organization, user *directory.User) question {
+	if o.QuestionAbout(user) == directory.HoldTwinOfLeaver {
+		return newLeaversTwinQuestion(o, user)
+	}
+	absence, _ := o.Absence(user.ID)
 	return question{
 		id: string(user.ID), version: user.Version, cause: absence.Cause(), first: absence.Asked,
 		user: user, absence: absence,
@@ -50,8 +55,8 @@ func (q question) reference() string {
 
 // candidates returns the existing users whose account it may be. A duplicate is not among them.
 func (q question) candidates(o *state.Organization) (users []*directory.User) {
-	if q.cause == directory.HoldBlockedPerson {
-		return nil // The answer "same person" gives nobody a blocked user.
+	if q.cause == directory.HoldBlockedPerson || q.cause.IsAboutTwin() {
+		return nil // The answer "same person" gives nobody a user.
 	}
 	if q.hold == nil {
 		return []*directory.User{q.user}
@@ -85,11 +90,15 @@ func listQuestions(view *state.View, o *state.Organization, only directory.Resou
 			all = append(all, newHoldQuestion(hold))
 		}
 	}
-	for user, absence := range o.UnconfirmedUsers() {
+	for user := range o.UnconfirmedUsers() {
 		if only == "" || user.ID == only {
-			all = append(all, newUserQuestion(user, absence))
+			all = append(all, newUserQuestion(o, user))
 		}
 	}
+	return sortQuestions(all)
+}
+
+func sortQuestions(all []question) []question {
 	slices.SortFunc(all, func(a, b question) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.id, b.id)) })
 	return all
 }
@@ -100,9 +109,13 @@ func findQuestion(view *state.View, o *state.Organization, id string) (question,
 	if hold, ok := o.Hold(id); ok && match.IsOpen(view, o, hold) {
 		return newHoldQuestion(hold), nil
 	}
-	if user, ok := o.User(directory.ResourceID(id)); ok && user.Is(directory.Unconfirmed) {
-		absence, _ := o.Absence(user.ID)
-		return newUserQuestion(user, absence), nil
+	if user, ok := o.User(directory.ResourceID(id)); ok {
+		if user.Is(directory.Unconfirmed) {
+			return newUserQuestion(o, user), nil
+		}
+		if q, ok := findTwinQuestion(view, o, user); ok {
+			return q, nil
+		}
 	}
 	if reference := normalizeReference(id); len(reference) == match.ReferenceLength {
 		for _, q := range listQuestions(view, o, "") {
@@ -123,7 +136,11 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	if err != nil {
 		return api.Holds{}, err
 	}
-	all := listQuestions(view, o, directory.ResourceID(in.Candidate))
+	list := listQuestions
+	if in.Cause == directory.HoldTwin.String() {
+		list = listTwinQuestions
+	}
+	all := list(view, o, directory.ResourceID(in.Candidate))
 	selected := collections.Filter(slices.Values(all), func(q question) bool {
 		return (in.Cause == "" || q.cause.String() == in.Cause) && (after == "" || q.position() > after)
 	})
@@ -169,6 +186,8 @@ var holdCauseTexts = map[directory.HoldCause]string{
 	directory.HoldGoogleAccount:     "The Google Workspace sync has found an account that may be this user's.",
 	directory.HoldBlockedPerson:     "The new user has the account or the primary address of a person whom an owner has blocked.",
 	directory.HoldErasedAccount:     "The account belonged to a user who was erased.",
+	directory.HoldTwin:              "The user has the primary address or the account ID of a user whom the identity provider manages.",
+	directory.HoldTwinOfLeaver:      "The user has the primary address or the account ID of a user whom the identity provider has removed.",
 }
 
 func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question) api.Hold {
@@ -181,6 +200,9 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 		out.Account = api.HeldAccount{
 			ExternalID: q.user.ExternalID, UserNames: []string{q.user.UserName}, Email: q.user.Email(), EmailVerified: true,
 			Name: q.user.DisplayName,
+		}
+		if q.cause.IsAboutTwin() {
+			out.Account.Subject = findTwinsAccount(o, q)
 		}
 	} else {
 		a := &q.hold.HeldAccount
@@ -201,8 +223,11 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 	return out
 }
 
-// listFormerPeople returns who an unconfirmed user may be: the person whom the record described, or a blocked person.
+// listFormerPeople returns who a user may be: the person whom the record described, a blocked person, or a SCIM user.
 func (s *Service) listFormerPeople(o *state.Organization, q question) (people []api.HoldCandidate) {
+	if q.cause.IsAboutTwin() {
+		return s.listProvisionedTwins(o, q)
+	}
 	if q.cause == directory.HoldChangedExternalID {
 		candidate, former := s.toAPICandidate(o, q.user, new(directory.HeldAccount)), q.absence.Former
 		candidate.UserName, candidate.DisplayName = former.UserName, former.DisplayName

@@ -59,6 +59,9 @@ func planRefusal(q question) command.Payload {
 func (s *Service) planSamePerson(
 	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
 ) (command.Payload, error) {
+	if q.cause.IsAboutTwin() {
+		return planSameTwin(q)
+	}
 	if q.cause == directory.HoldBlockedPerson { // The answer blocks the user, so it needs no reference.
 		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version}, nil
 	}
@@ -168,6 +171,9 @@ func planNewUser(view *state.View, o *state.Organization, hold *directory.Hold) 
 func (s *Service) planDifferentPerson(
 	view *state.View, o *state.Organization, call api.Call, q question, in *api.HoldAnswer,
 ) (command.Payload, error) {
+	if q.cause.IsAboutTwin() {
+		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.user.Version, NotTwinOf: q.twins}, nil
+	}
 	if q.cause == directory.HoldBlockedPerson {
 		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NotBlocked: true}, nil
 	}

@@ -127,12 +127,15 @@ func answerSamePerson(req *Request) (Result, error) {
 		return Result{}, directory.Errorf(directory.KindInvalid, "user", "choose the user whose account it is")
 	}
 	done := "The account was confirmed."
-	if req.Form.Has("blocks") {
+	if req.Form.Has("ends_access") {
 		done = "Your answer was saved."
 	}
 	return answerHold(req, answer, done, func(hold holdView, out *api.HoldAnswered) confirmPrompt {
 		if hold.IsAboutBlock() {
 			return confirmPrompt{Title: "Block %s?", TitleArg: out.UserName, Button: "Same person", Text: sameAsBlockedText}
+		}
+		if hold.IsAboutTwin() {
+			return confirmPrompt{Title: "Deactivate %s?", TitleArg: out.UserName, Button: "Same person", Text: sameAsLeaverText}
 		}
 		prompt := confirmPrompt{Title: "Is this %s?", TitleArg: out.UserName, Button: "Same person", Text: accountGetsUser}
 		if hold.IsFromGoogleSync() {
@@ -190,6 +193,8 @@ func (h holdView) DifferentPersonText() string {
 	switch {
 	case h.SplitsUser:
 		return "The former user is deleted. The new person gets a new user with the attributes from directory sync, and with the groups that grant no more than the default role. They get none of the former user’s manual roles, linked accounts or identity in your applications."
+	case h.IsAboutTwin():
+		return "The user has access, whatever your identity provider does with the other user. You are not asked about this pair again."
 	case h.IsAboutBlock():
 		return "The new user becomes active. The other person stays blocked."
 	case h.IsAboutDuplicate():
@@ -248,7 +253,7 @@ func (req *Request) describeEffects(hold holdView, out *api.HoldAnswered) (effec
 	}
 	if out.SignsIn {
 		add("The account signs in as %s from now on.", out.UserName)
-	} else if out.User != "" && !hold.IsAboutBlock() {
+	} else if out.User != "" && !hold.IsAboutBlock() && !hold.IsAboutTwin() {
 		add("The account belongs to %s, but cannot sign in while that user is inactive or has an address in another connection’s domain.",
 			out.UserName)
 	}

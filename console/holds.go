@@ -84,6 +84,14 @@ var holdCauses = map[string]holdCause{
 		"Account of an erased user",
 		"The account belonged to a user who was deleted and then erased, and who may have been blocked. Let it in only if the person works for you now.",
 	},
+	"twin": {
+		"One person with two users",
+		"The user has the primary address or the account ID of a user from directory sync. If your identity provider removes that user, this one becomes inactive until you answer.",
+	},
+	"twin_of_leaver": {
+		"Second user of someone who has left",
+		"The user has the primary address or the account ID of a user whom your identity provider has deactivated or deleted. The user stays inactive until you answer.",
+	},
 }
 
 // holdView is a held sign-in, prepared for display.
@@ -99,11 +107,12 @@ func (req *Request) newHoldView(hold api.Hold) holdView {
 // Why explains the cause.
 func (h holdView) Why() holdCause { return holdCauses[h.Cause] }
 
-// IsAboutUser reports whether the question is about an unconfirmed user, and not about an account that signed in.
+// IsAboutUser reports whether the question is about a user, and not about an account that signed in.
 func (h holdView) IsAboutUser() bool { return isAboutUser(h.Cause) }
 
 func isAboutUser(cause string) bool {
-	return cause == directory.HoldChangedExternalID.String() || cause == directory.HoldBlockedPerson.String()
+	causes := []directory.HoldCause{directory.HoldChangedExternalID, directory.HoldBlockedPerson, directory.HoldTwin, directory.HoldTwinOfLeaver}
+	return slices.ContainsFunc(causes, func(c directory.HoldCause) bool { return c.String() == cause })
 }
 
 // IsAboutBlock reports whether the question is about a new user who matches a blocked person.
@@ -123,6 +132,8 @@ func (h holdView) IsFromGoogleSync() bool { return h.Cause == directory.HoldGoog
 // Guide returns the guide that says how to answer the question.
 func (h holdView) Guide() ui.Guide {
 	switch {
+	case h.IsAboutTwin():
+		return twinsGuide
 	case h.IsAboutBlock():
 		return "docs/customers/held-sign-ins.md#a-new-user-who-may-be-blocked"
 	case h.Cause == directory.HoldErasedAccount.String():

@@ -77,7 +77,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		requires Operation
 		run      func() error
 	}{
-		{api.Do.ListHolds, l.checkHolds}, {api.Do.ListUsers, l.checkTakeover},
+		{api.Do.ListHolds, l.checkHolds}, {api.Do.ListHolds, l.checkTwins}, {api.Do.ListUsers, l.checkTakeover},
 		{api.Do.ListDomains, l.checkDomains}, {api.Do.ListScimTokens, l.checkSCIMTokens},
 		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
 		{api.Do.ListLosses, l.checkLosses}, {api.Do.ListWebhooks, l.checkWebhooks},

@@ -24,12 +24,13 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 		o.PutBlock(next)
 		tx.state.RememberBlockedPerson(o, next)
 	}
-	if tx.trackAbsence(o, old, next) {
+	if tx.trackAbsence(o, old, next) || o.IsTwinOfLeaver(next.ID) {
 		restrictions |= directory.Unconfirmed
 	}
 	next.SetStatus(next.IsActiveAtSource(), restrictions)
 	tx.updateBreakGlassMarks(o, old, next)
 	recordQuestionForFeed(o, old, next, directory.HoldSettled)
+	tx.releaseTwins(o, next)
 }
 
 // trackAbsence reports whether a user has another externalId than at their deactivation, and has not signed in since.
@@ -73,6 +74,9 @@ func recordQuestionForFeed(o *state.Organization, old, next *directory.User, out
 func (tx *txn) setRestrictions(
 	o *state.Organization, old *directory.User, restrictions directory.Restrictions, outcome directory.HoldOutcome,
 ) {
+	if o.IsTwinOfLeaver(old.ID) { // The answer to another question leaves this one open.
+		restrictions |= directory.Unconfirmed
+	}
 	next := *old
 	next.SetStatus(old.IsActiveAtSource(), restrictions)
 	next.Modified, next.Version = tx.now, tx.seq
@@ -82,6 +86,7 @@ func (tx *txn) setRestrictions(
 	if !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
 	}
+	tx.releaseTwins(o, &next)
 }
 
 func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Result, *directory.Error) {
@@ -133,10 +138,15 @@ func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (comman
 		return command.Result{}, refusal
 	}
 	isAboutBlock := o.QuestionAbout(user) == directory.HoldBlockedPerson
-	answersOtherQuestion := isAboutBlock && c.NewID != "" || !isAboutBlock && c.NotBlocked
+	isAboutTwin := o.QuestionAbout(user) == directory.HoldTwinOfLeaver
+	answersOtherQuestion := (isAboutBlock || isAboutTwin) && c.NewID != "" || !isAboutBlock && c.NotBlocked
 	switch {
+	case len(c.NotTwinOf) > 0:
+		return tx.separateTwins(o, user, c)
 	case answersOtherQuestion, !user.Is(directory.Unconfirmed) && (c.NewID == "" || user.Source != directory.SourceSCIM):
 		return command.Result{}, directory.Errorf(directory.KindConflict, "", "user %s is not waiting for an answer", c.ID)
+	case isAboutTwin:
+		return tx.deactivateTwin(o, user)
 	case isAboutBlock:
 		return tx.answerAboutBlockedPerson(o, user, c.NotBlocked)
 	case c.NewID == "":

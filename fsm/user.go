@@ -163,6 +163,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 			tx.cancelInvitations(o, old)
 		}
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
+		tx.stopTwins(o, u.ID, tx.findTwinsOfLeaver(o, old, next))
 	}
 	tx.auditManual("user.changed", string(u.ID), "", auditDiff(tx, old, next, userAuditValues)...)
 	return tx.resultForChange(old.Created), nil
@@ -250,12 +251,14 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 		return command.Result{}, directory.Errorf(directory.KindForbidden, "", "the root user cannot be deleted")
 	}
 	tx.noteRemovalForGoogle(o, user, user.ExternalID)
+	twins := tx.findTwinsOfLeaver(o, user)
 	tx.removeUser(o, user, d.Erase)
 	tx.deactivatedUser = user.Active
 	tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeleted}, directory.LostAccount, user)
 	if !d.KeepInvitations {
 		tx.cancelInvitations(o, user)
 	}
+	tx.stopTwins(o, d.ID, twins)
 	tx.subject = userSyncSubject(user, "")
 	if d.Erase {
 		tx.auditManual("user.erased", string(d.ID), "")

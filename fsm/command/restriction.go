@@ -24,6 +24,7 @@ func (b *BlockUser) fields(f wire.Fields) {
 // the identity provider has given to the person behind a held account.
 //
 // For a new user who matches a blocked person, the answer "same person" blocks the user, and NotBlocked activates them.
+// For a leaver's twin, "same person" deactivates the user, and NotTwinOf activates them.
 type ConfirmUser struct {
 	ID            directory.ResourceID
 	ExpectVersion uint64
@@ -31,6 +32,8 @@ type ConfirmUser struct {
 	// KeepGroups lists the groups that the new user keeps although they grant more than the default role.
 	KeepGroups []directory.ResourceID
 	NotBlocked bool // the user is none of the blocked people whom they match
+	// NotTwinOf lists the SCIM users who are different people. The user need not be Unconfirmed yet.
+	NotTwinOf []directory.ResourceID
 }
 
 func (*ConfirmUser) Kind() Kind { return KindConfirmUser }
@@ -41,5 +44,6 @@ func (c *ConfirmUser) fields(f wire.Fields) {
 	f.Later(levels.V0_43, func(f wire.Fields) {
 		wire.TextList(f, &c.KeepGroups)
 		f.Bool(&c.NotBlocked)
+		wire.TextList(f, &c.NotTwinOf)
 	})
 }

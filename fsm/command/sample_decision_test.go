@@ -9,6 +9,7 @@ import (
 var decisionSamples = []command.Payload{
 	&command.ConfirmUser{ID: "leaver", NewID: "hire", KeepGroups: []directory.ResourceID{"group-1"}},
 	&command.ConfirmUser{ID: "namesake", NotBlocked: true},
+	&command.ConfirmUser{ID: "twin", NotTwinOf: []directory.ResourceID{"leaver"}},
 }
 
 // namesakeSample creates a user with the address of the blocked leaver of level25Samples. It needs no level.

@@ -47,18 +47,27 @@ const (
 	HoldBlockedPerson HoldCause = 10
 	// HoldErasedAccount means that the account belonged to a user who was erased. Such a hold may have no candidates.
 	HoldErasedAccount HoldCause = 11
+	// HoldTwin means that a user may be the same person as a SCIM user. The question is derived, and stops no sign-in.
+	HoldTwin HoldCause = 12
+	// HoldTwinOfLeaver means that a user is Unconfirmed because SCIM has removed such a user. The question is a Twin.
+	HoldTwinOfLeaver HoldCause = 13
 )
 
 var holdCauseNames = [...]string{
 	"", "new_account", "other_connection", "changed_names", "conflicting_names", "leaver", "outside_domains", "duplicate",
-	"changed_external_id", "google_account", "blocked_person", "erased_account",
+	"changed_external_id", "google_account", "blocked_person", "erased_account", "twin", "twin_of_leaver",
 }
 
 // String returns the name of the cause in the API.
 func (c HoldCause) String() string { return enumName(c, holdCauseNames[:]) }
 
-// IsAboutUser reports whether the question is about an Unconfirmed user, and not about an account.
-func (c HoldCause) IsAboutUser() bool { return c == HoldChangedExternalID || c == HoldBlockedPerson }
+// IsAboutUser reports whether the question is about a user, and not about an account.
+func (c HoldCause) IsAboutUser() bool {
+	return c == HoldChangedExternalID || c == HoldBlockedPerson || c.IsAboutTwin()
+}
+
+// IsAboutTwin reports whether the question is whether a user and a SCIM user are the same person.
+func (c HoldCause) IsAboutTwin() bool { return c == HoldTwin || c == HoldTwinOfLeaver }
 
 // HoldOutcome says how a question to the owners has ended. The values are stored in events.
 type HoldOutcome string

@@ -10,7 +10,7 @@ type Restrictions uint8
 const (
 	// Blocked means that an owner has blocked the user.
 	Blocked Restrictions = 1
-	// Unconfirmed means that an owner must say who the user is. The user's Absence holds the question.
+	// Unconfirmed means that an owner must say who the user is. The question is the user's Absence, or a Twin.
 	Unconfirmed Restrictions = 2
 
 	// activeAtSource holds the source's value of Active while another restriction hides it.

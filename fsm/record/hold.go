@@ -75,6 +75,12 @@ func BlockedPerson(f wire.Fields, p *directory.BlockedPerson) {
 	})
 }
 
+func Twin(f wire.Fields, t *directory.Twin) {
+	wire.Text(f, &t.User)
+	wire.Text(f, &t.Provisioned)
+	wire.Int(f, &t.Asked)
+}
+
 func Absence(f wire.Fields, a *directory.Absence) {
 	if f.IsReading() {
 		a.Former = new(directory.User)

@@ -272,7 +272,7 @@ var (
 		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
 		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
 		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
-		blockedPersons, declinedAccounts,
+		blockedPersons, declinedAccounts, twins,
 		lastSignIns, signInCoverage,
 		replacements, claimBlocks,
 		breakGlassMarks,

@@ -91,8 +91,17 @@ func (o *Organization) Absence(id directory.ResourceID) (*directory.Absence, boo
 	return absences.get(o, &directory.Absence{Former: &directory.User{ID: id}})
 }
 
-// QuestionAbout returns what the owners are asked about an Unconfirmed user.
+// HasAskedAbsence reports whether a user's Absence makes them Unconfirmed.
+func (o *Organization) HasAskedAbsence(id directory.ResourceID) bool {
+	absence, ok := o.Absence(id)
+	return ok && absence.Asked != 0
+}
+
+// QuestionAbout returns what the owners are asked first about an Unconfirmed user.
 func (o *Organization) QuestionAbout(user *directory.User) directory.HoldCause {
+	if o.IsTwinOfLeaver(user.ID) && !o.HasAskedAbsence(user.ID) {
+		return directory.HoldTwinOfLeaver
+	}
 	if absence, ok := o.Absence(user.ID); ok {
 		return absence.Cause()
 	}
@@ -104,7 +113,7 @@ func (o *Organization) FormerPersonOf(user *directory.User) *directory.User {
 	if !user.Is(directory.Unconfirmed) {
 		return nil
 	}
-	if absence, ok := o.Absence(user.ID); ok && absence.Cause() == directory.HoldChangedExternalID {
+	if absence, ok := o.Absence(user.ID); ok && o.QuestionAbout(user) == directory.HoldChangedExternalID {
 		return absence.Former
 	}
 	return nil
@@ -125,14 +134,15 @@ func (o *Organization) AskedAbsences() iter.Seq[*directory.Absence] {
 	return absences.indexTree(o, askedAbsences).All()
 }
 
-// UnconfirmedUsers iterates in order of ID over the users who would be active if an owner answered their question.
-func (o *Organization) UnconfirmedUsers() iter.Seq2[*directory.User, *directory.Absence] {
-	return func(yield func(*directory.User, *directory.Absence) bool) {
+// UnconfirmedUsers iterates over the users whom only an owner's answer keeps inactive, with the time at which the question arose.
+func (o *Organization) UnconfirmedUsers() iter.Seq2[*directory.User, directory.Time] {
+	return func(yield func(*directory.User, directory.Time) bool) {
 		for absence := range o.AskedAbsences() {
-			if user, ok := o.User(absence.Former.ID); ok && user.AwaitsAnswer() && !yield(user, absence) {
+			if user, ok := o.User(absence.Former.ID); ok && user.AwaitsAnswer() && !yield(user, absence.Asked) {
 				return
 			}
 		}
+		o.waitingTwins()(yield)
 	}
 }
 
@@ -170,7 +180,9 @@ func (c *checker) checkRestrictions(o *Organization) {
 	}
 	for absence := range absences.all(o) {
 		user := o.UserIncludingDeleted(absence.Former.ID)
-		c.assert(user != nil && user.Is(directory.Unconfirmed) == (absence.Asked != 0),
+		_, exists := o.User(absence.Former.ID)
+		mayBeTwin := !exists || o.IsTwinOfLeaver(absence.Former.ID) // A deleted user's record is not updated when that question ends.
+		c.assert(user != nil && (user.Is(directory.Unconfirmed) == (absence.Asked != 0) || absence.Asked == 0 && mayBeTwin),
 			"the absence of user %s does not match the user", absence.Former.ID)
 	}
 }

@@ -15,6 +15,7 @@ func (o *Organization) JustInTimeUsersNamed(userName string, addresses []string)
 
 // activeUsersNamed returns the active users of a source who have the user name or the primary address, and whose address is in the
 // organization's domains. A blocked user counts as active, so that a new user cannot escape the block.
+// A leaver's twin does not, because their roles must not pass to the next holder of the address.
 func (o *Organization) activeUsersNamed(source directory.Source, userName string, addresses []string) (found []*directory.User) {
 	if o.users.Count(source) == 0 {
 		return nil
@@ -25,7 +26,7 @@ func (o *Organization) activeUsersNamed(source directory.Source, userName string
 			holders = append(holders, user)
 		}
 		for _, user := range holders {
-			isActive := user.Source == source && user.IsActiveAtSource()
+			isActive := user.Source == source && user.IsActiveAtSource() && !o.IsTwinOfLeaver(user.ID)
 			if isActive && o.isInOwnDomain(user) && user.HasEmailAddress(name) && !slices.Contains(found, user) {
 				found = append(found, user)
 			}

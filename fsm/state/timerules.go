@@ -95,7 +95,7 @@ var timeRules = map[byte]timeRule{
 	// These keep something from coming back, which an earlier time would weaken.
 	frameTransaction: nil, frameErased: nil, frameTombstone: nil, frameMove: nil, frameRetiredLink: nil, frameFormerName: nil,
 	frameConnectionFact: nil, frameFormerGroup: nil, frameBlock: nil, frameAbsence: nil, frameRefusedAccount: nil,
-	frameBlockedPerson: nil, frameDeclinedAccount: nil,
+	frameBlockedPerson: nil, frameDeclinedAccount: nil, frameTwin: nil,
 
 	// An administrator chose this expiry.
 	frameGrant: nil,

@@ -92,8 +92,8 @@ type EventConnectionRequest struct {
 
 // EventHold identifies a held sign-in in an event.
 type EventHold struct {
-	ID      string `json:"id" doc:"For the causes changed_external_id and blocked_person, this is the user's ID."`
-	Cause   string `json:"cause,omitempty" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account" constants:"EventHoldCause" doc:"Why no rule settles whose account it is. Set for held_sign_in.created events."`
+	ID      string `json:"id" doc:"For the causes changed_external_id, blocked_person and twin_of_leaver, this is the user's ID."`
+	Cause   string `json:"cause,omitempty" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account|twin_of_leaver" constants:"EventHoldCause" doc:"Why no rule settles whose account it is. Set for held_sign_in.created events."`
 	Outcome string `json:"outcome,omitempty" is:"enum=same_person|different_person|refuse|settled|expired" doc:"The owner's answer, or settled if the question no longer arises, or expired. Set for held_sign_in.resolved events."`
 }
 

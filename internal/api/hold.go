@@ -4,7 +4,7 @@ import "time"
 
 // HoldOperations are the operations by which an owner says whose account it is, when no rule can know.
 type HoldOperations struct {
-	ListHolds    Operation[HoldQuery, Holds]           `call:"GET /organizations/:id/held-sign-ins" may:"owner people:read" doc:"List the held sign-ins, oldest first" more:"Also lists each user who is inactive until an owner answers, because their external ID changed after a deactivation or because they match a blocked person, and each account for which the Google sync needs an answer."`
+	ListHolds    Operation[HoldQuery, Holds]           `call:"GET /organizations/:id/held-sign-ins" may:"owner people:read" doc:"List the held sign-ins, oldest first" more:"Also lists each user who is inactive until an owner answers, because their external ID changed after a deactivation, they match a blocked person or they are a leaver's twin, and each account for which the Google sync needs an answer."`
 	GetHold      Operation[None, Hold]                 `call:"GET /organizations/:id/held-sign-ins/:hold" may:"owner people:read" doc:"Get a held sign-in"`
 	ResolveHold  Operation[HoldAnswer, HoldAnswered]   `call:"POST /organizations/:id/held-sign-ins/:hold/resolve" may:"owner people:write" doc:"Answer a held sign-in" is:"refuses=409" more:"Linking an account to an owner needs the permission to change owners, and the reference that the person sees."`
 	ResolveHolds Operation[HoldsAnswer, HoldsAnswered] `call:"POST /organizations/:id/held-sign-ins/resolve" may:"owner people:write" doc:"Answer all held sign-ins with one cause as the same person" is:"refuses=409" more:"Start with a dry run, and pass its version. Owners, administrators, and sign-ins without exactly one active candidate are skipped."`
@@ -21,30 +21,30 @@ type HoldOperations struct {
 // HoldQuery selects held sign-ins.
 type HoldQuery struct {
 	Paging
-	Cause     string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account" constants:"HoldQueryCause" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause."`
+	Cause     string `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account|twin|twin_of_leaver" constants:"HoldQueryCause" flag:"cause" usage:"list only the held sign-ins with this cause" doc:"Only the held sign-ins with this cause. Nobody waits for the answers with the cause twin, so they are listed and counted only with that value, and then alone."`
 	Candidate string `json:"candidate" is:"text=name" flag:"candidate" usage:"list only the held sign-ins that have the user with this ID as a candidate" doc:"Only the held sign-ins that have the user with this ID as a candidate. The counts then leave out the others too."`
 }
 
 // Hold is a question to the owners.
 type Hold struct {
-	ID        string     `json:"id" doc:"For the causes changed_external_id and blocked_person, this is the user's ID."`
+	ID        string     `json:"id" doc:"For the causes changed_external_id, blocked_person, twin and twin_of_leaver, this is the user's ID."`
 	Version   uint64     `json:"version" doc:"Changes with the question. An answer must repeat it."`
-	Cause     string     `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account" constants:"HoldCause" doc:"Why no rule settles whose account it is. The detail field explains it."`
+	Cause     string     `json:"cause" is:"enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account|twin|twin_of_leaver" constants:"HoldCause" doc:"Why no rule settles whose account it is. The detail field explains it."`
 	Detail    string     `json:"detail" doc:"The cause as a sentence."`
 	Reference string     `json:"reference,omitempty" doc:"The code that the person sees. Omitted if a candidate is an owner, because the answer must then take it from the person."`
 	First     time.Time  `json:"first_at" label:"since" doc:"When the question first arose."`
 	Last      time.Time  `json:"last_at" label:"last attempt" doc:"The last attempt, to within an hour."`
-	Expires   *time.Time `json:"expires_at" doc:"When the question ends without an answer, which grants nothing. Null for changed_external_id and blocked_person."`
+	Expires   *time.Time `json:"expires_at" doc:"When the question ends without an answer, which grants nothing. Null for a question about a user."`
 
 	Account     HeldAccount     `json:"account" doc:"What the identity provider says now."`
-	Candidates  []HoldCandidate `json:"candidates" doc:"The users whose account it may be. For changed_external_id, the user as they were at their deactivation. For blocked_person, the blocked users. Erased users are left out, so the list can be empty."`
+	Candidates  []HoldCandidate `json:"candidates" doc:"The users whose account it may be. For changed_external_id, the user as they were at their deactivation. For blocked_person, the blocked users. For twin and twin_of_leaver, the SCIM users. Erased users are left out, so the list can be empty."`
 	CreatesUser bool            `json:"creates_user" doc:"Whether the answer different_person creates a user. For google_account, the next run does, if the account is active and selected."`
 	SplitsUser  bool            `json:"splits_user" doc:"Whether the answer different_person deletes the candidate, and gives the new user the candidate's SCIM ID and attributes, and the groups that grant no more than the default role."`
 }
 
 // HeldAccount is what an identity provider has said about a person.
 type HeldAccount struct {
-	Connection    string   `json:"connection,omitempty" doc:"Omitted for changed_external_id and blocked_person."`
+	Connection    string   `json:"connection,omitempty" doc:"Omitted for a question about a user."`
 	Issuer        string   `json:"issuer,omitempty" doc:"The issuer URL of the identity provider, or its entity ID for SAML."`
 	Subject       string   `json:"subject,omitempty" doc:"The account's identifier at the identity provider, such as the sub claim or the NameID."`
 	IDSource      string   `json:"id_source,omitempty" doc:"The claim or attribute that held the subject, if it is a permanent ID."`
@@ -89,7 +89,7 @@ type HoldsByCause struct {
 
 // HoldAnswer is an owner's answer.
 type HoldAnswer struct {
-	Answer      string `json:"answer" is:"required enum=same_person|different_person|refuse" doc:"For changed_external_id, refuse blocks the user. For blocked_person, different_person activates the user, and the other answers block them."`
+	Answer      string `json:"answer" is:"required enum=same_person|different_person|refuse" doc:"For changed_external_id, refuse blocks the user. For blocked_person, different_person activates the user, and the other answers block them. For twin_of_leaver, different_person activates the user, same_person deactivates them, and refuse blocks them. For twin, same_person fails."`
 	Version     uint64 `json:"version" is:"required" doc:"The version of the held sign-in."`
 	User        string `json:"user" is:"length=254 text=word" doc:"For same_person, the ID or user name of the account's user. It need not be a candidate, and may be omitted if only one candidate exists."`
 	UserVersion uint64 `json:"user_version" doc:"The version of that user. If omitted, any version is accepted."`
@@ -126,7 +126,7 @@ type PrivilegedGroup struct {
 
 // HoldsAnswer says of many held sign-ins that each is its candidate.
 type HoldsAnswer struct {
-	Cause   string `json:"cause" is:"required enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account" constants:"HoldsAnswerCause" doc:"Selects the held sign-ins to answer. Those with other causes stay open."`
+	Cause   string `json:"cause" is:"required enum=new_account|other_connection|changed_names|conflicting_names|leaver|outside_domains|duplicate|changed_external_id|google_account|blocked_person|erased_account|twin|twin_of_leaver" constants:"HoldsAnswerCause" doc:"Selects the held sign-ins to answer. Those with other causes stay open."`
 	Version uint64 `json:"version" doc:"The version that the dry run returned. Required unless dry_run is set. Whatever has changed since is skipped."`
 	DryRun  bool   `json:"dry_run" doc:"Whether to return the result without changing anything."`
 }

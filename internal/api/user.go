@@ -93,7 +93,7 @@ type User struct {
 	Access *UserAccess `json:"access,omitempty" label:"-" doc:"The user's roles and teams, with the reasons for each. Returned only in lists that are requested with \"explain_roles\", for users who have a role other than member."`
 
 	Blocked        bool  `json:"blocked,omitempty" doc:"Whether an owner has blocked the user, who is then inactive."`
-	Unconfirmed    bool  `json:"unconfirmed,omitempty" doc:"Whether the user is inactive until an owner answers, because their external ID changed after a deactivation, or because they match a blocked person. The held sign-in has the user's ID."`
+	Unconfirmed    bool  `json:"unconfirmed,omitempty" doc:"Whether the user is inactive until an owner answers, because their external ID changed after a deactivation, they match a blocked person, or they are a leaver's twin. The held sign-in has the user's ID."`
 	ActiveAtSource *bool `json:"active_at_source,omitempty" label:"active at source" doc:"Whether the user would be active if they were neither blocked nor unconfirmed. Present only for a blocked or unconfirmed user."`
 
 	EmailUnverified bool `json:"email_unverified,omitempty" label:"email unverified" doc:"Whether the user's primary email address was imported as unverified and has not been verified since."`

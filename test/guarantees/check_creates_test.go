@@ -22,7 +22,11 @@ func (t *transition) checkTakeover() {
 			t.fail(rightPerson, "an alias took another person's invitation", "%s", primaryEmail(invited))
 		}
 	}
-	duplicates := t.after.filterResources("user", t.awaitsTakeover, hasName)
+	wasNotStopped := func(other object) bool { // A leaver's twin is not taken over.
+		_, isTwin := t.isStoppedTwin(other.id())
+		return !isTwin || !t.before.findUser(other.id()).getBool("unconfirmed")
+	}
+	duplicates := t.after.filterResources("user", t.awaitsTakeover, hasName, wasNotStopped)
 	switch {
 	case old == nil && len(duplicates) > 0:
 		t.fail(leavers, "SCIM created a user beside an invited or just-in-time user with the same name", "%s", t.describe(duplicates...))

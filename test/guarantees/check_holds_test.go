@@ -56,7 +56,7 @@ func candidateIDs(hold object) (ids []string) {
 }
 
 func isAboutUser(hold object) bool {
-	return hold["cause"] == "changed_external_id" || hold["cause"] == "blocked_person"
+	return hold["cause"] == "changed_external_id" || hold["cause"] == "blocked_person" || hold["cause"] == "twin_of_leaver"
 }
 
 // recordHold checks that the API lists a held sign-in, and records whose it is.
@@ -204,6 +204,9 @@ func (t *transition) checkAbsence(user object) {
 		t.absentAs[id] = old.getString("external_id")
 	}
 	former, isUnconfirmed := t.absentAs[id], user.getBool("unconfirmed")
+	if _, mayBeTwin := t.isStoppedTwin(id); isUnconfirmed && mayBeTwin { // checkTwins covers the other question.
+		isUnconfirmed = t.describeQuestion(t.organization, id)["cause"] != "twin_of_leaver"
+	}
 	switch {
 	case former == unknownExternalID:
 	case former != "" && externalID != "" && externalID != former && !isUnconfirmed:

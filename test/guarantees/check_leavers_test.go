@@ -5,8 +5,9 @@ import "slices"
 // A leaver is a person whose user the identity provider has deactivated or deleted.
 type leaver struct {
 	user object // as it was before the removal
-	// spared holds the IDs of other users through which the person may have access: their own that were already active, and
-	// those that a caller has selected since. checkTakeover forbids a SCIM create to leave such a user behind.
+	// spared holds the IDs of other users through which the person may have access: their own that were already active and
+	// are no twin who must stop, and those that a caller has selected since.
+	// checkTakeover forbids a SCIM create to leave such a user behind.
 	spared map[string]bool
 }
 
@@ -19,7 +20,7 @@ func (t *transition) checkLeavers() {
 		l := &leaver{user: user, spared: map[string]bool{}}
 		for _, p := range t.holders[user.id()] {
 			for _, other := range t.before.filterResources("user", isActiveAtSource, t.belongsTo(p)) {
-				l.spared[other.id()] = true
+				l.spared[other.id()] = !t.stoppedTwins[twinPair{other.id(), user.id()}]
 			}
 		}
 		t.leavers[user.id()] = l
@@ -51,7 +52,7 @@ func (t *transition) checkLeavers() {
 }
 
 func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
-	if l.spared[other.id()] {
+	if _, isTwin := t.isStoppedTwin(other.id()); l.spared[other.id()] || isTwin && other.getBool("unconfirmed") {
 		return
 	}
 	l.spared[other.id()] = true

@@ -45,6 +45,7 @@ type model struct {
 	identityModel
 	holdModel
 	decisionModel
+	twinModel
 	connectionModel
 	groupModel
 }
@@ -58,6 +59,7 @@ func newModel() model {
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
 		holdModel:       newHoldModel(),
 		decisionModel:   newDecisionModel(),
+		twinModel:       newTwinModel(),
 		connectionModel: connectionModel{former: map[string]*formerConnection{}, backedUp: map[string]*observation{}},
 		groupModel: groupModel{
 			namedGroups: map[account][]string{}, confirmedAt: map[account]time.Time{}, claimArrived: map[string]string{},
@@ -118,6 +120,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.recordDeletionsBySCIM()
 		t.checkOwnerChanges()
 		t.updateIdentities()
+		t.checkTwins()
 		t.checkRestrictions()
 		t.checkLeavers()
 		t.checkLegacyValues() // It needs the former connections that checkProviders forgets.

@@ -262,7 +262,7 @@ var otherOperations = []string{
 	"sign-in as the person's own user", "sign-in as a new user", "rehire",
 	"held sign-in", "answer: same person", "answer: different person", "answer: refuse", "bulk answer", "sign-in after an answer",
 	"confirmation of a user", "split of a reused record", "link ahead of time", "move of an account", "takeover by SCIM",
-	"takeover of an invited user", "return by SCIM", "inherited block", "SCIM request for a restricted user",
+	"takeover of an invited user", "return by SCIM", "inherited block", "twin of a leaver", "answer about a twin", "SCIM request for a restricted user",
 	"sign-in at a replaced provider", "rejection of an outdated request", "restore of a deleted connection", "tested switch",
 	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
 	"kept team", "imported membership", "import of a group after a sign-in",

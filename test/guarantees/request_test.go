@@ -105,6 +105,8 @@ type ownersWord struct {
 	identifies       string      // the ID of a new user who is a blocked person
 	separates        string      // Google's ID of an account that is none of its candidates'
 	allows           string      // the ID of a refused account
+	answersTwins     []twinPair
+	separatesTwins   bool // the answer about these twins is "different person"
 }
 
 // A stepContext holds the state of a step while it runs.

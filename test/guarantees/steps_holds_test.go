@@ -78,6 +78,10 @@ func (sc *stepContext) answerTruthfully(id string) {
 		sc.answerAboutBlockedPerson(hold)
 		return
 	}
+	if hold["cause"] == "twin_of_leaver" {
+		sc.answerAboutTwin(hold)
+		return
+	}
 	if isAboutUser(hold) {
 		sc.answerAboutUser(hold)
 		return
@@ -492,6 +496,7 @@ var holdSteps = []stepKind{
 	{2, (*stepContext).blockUser},
 	{2, (*stepContext).unblockUser},
 	{2, (*stepContext).returnAfterErasure},
+	{2, (*stepContext).removeTwin},
 	{2, (*stepContext).allowAccount},
 	{1, (*stepContext).allowTakeover},
 	{1, func(sc *stepContext) { sc.provision(sc.personOf(sc.pickResource("user", fieldIs("source", "jit")))) }},

@@ -75,7 +75,9 @@ func newHoldResolveCommand(t *target) *cobra.Command {
 			"connection allows just-in-time users, or if directory sync has reused a record. refuse keeps the account out.\n\n" +
 			"For the cause google_account, different-person lets the next run of the Google Workspace sync create the user. The person\n" +
 			"sees no reference until they sign in with Google.\n\n" +
-			"For the cause blocked_person, different-person activates the new user, and the other answers block them.",
+			"For the cause blocked_person, different-person activates the new user, and the other answers block them.\n\n" +
+			"For the cause twin_of_leaver, different-person activates the user, and same-person deactivates them. To answer different-person\n" +
+			"before anybody leaves, find the ID with 'domicile hold list ORGANIZATION --cause twin'.",
 		Example: "domicile hold resolve acme HOLD-ID same-person\ndomicile hold resolve acme HOLD-ID different-person --delete-holder",
 		Args:    ValidateArgs(cobra.ExactArgs(3)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -54,9 +54,9 @@ func isHoldReminderDue(view *state.View, o *state.Organization, now directory.Ti
 			return true
 		}
 	}
-	for user, absence := range o.UnconfirmedUsers() {
+	for user, asked := range o.UnconfirmedUsers() {
 		// The last email did not count a user who was still deactivated then, so a later change of the user counts too.
-		if max(absence.Asked, user.Modified) > reminded && absence.Asked <= askedBy {
+		if max(asked, user.Modified) > reminded && asked <= askedBy {
 			return true
 		}
 	}
