@@ -126,8 +126,7 @@ func TestTwin_returnsWithTheLeaver(t *testing.T) {
 		"reactivation": {
 			&command.ReplaceUser{ID: userID(0), UserFields: leaverFields(false)}, &command.ReplaceUser{ID: userID(0), UserFields: leaverFields(true)},
 		},
-		"return":  {&command.DeleteUser{ID: userID(0)}, &command.ReplaceUser{ID: userID(0), UserFields: leaverFields(true), ReturnAs: "again"}},
-		"restore": {&command.DeleteUser{ID: userID(0)}, &command.RestoreUser{ID: userID(0)}},
+		"return": {&command.DeleteUser{ID: userID(0)}, &command.ReplaceUser{ID: userID(0), UserFields: leaverFields(true), ReturnAs: "again"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedgerAtMaxLevel(t).withTwins()
@@ -137,6 +136,14 @@ func TestTwin_returnsWithTheLeaver(t *testing.T) {
 			l.assertConsistent()
 		})
 	}
+}
+
+func TestTwin_staysOutWhenAnOwnerRestoresTheLeaver(t *testing.T) {
+	l := newLedgerAtMaxLevel(t).withTwins()
+	l.applyAsProvider(&command.DeleteUser{ID: userID(0)})
+	l.mustApply("acme", &command.RestoreUser{ID: userID(0)})
+	l.setLeaverActive(true)
+	l.assertStatus(1, false, true)
 }
 
 func TestTwin_staysOutWhileTheLeaversRecordMayBeAnotherPersons(t *testing.T) {

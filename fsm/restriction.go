@@ -30,7 +30,9 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 	next.SetStatus(next.IsActiveAtSource(), restrictions)
 	tx.updateBreakGlassMarks(o, old, next)
 	recordQuestionForFeed(o, old, next, directory.HoldSettled)
-	tx.releaseTwins(o, next)
+	if tx.isFromProvider() && (old == nil || !old.Active) { // Undoing an owner's restore would not stop the twins again.
+		tx.releaseTwins(o, next)
+	}
 }
 
 // trackAbsence reports whether a user has another externalId than at their deactivation, and has not signed in since.
@@ -86,7 +88,9 @@ func (tx *txn) setRestrictions(
 	if !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
 	}
-	tx.releaseTwins(o, &next)
+	if !old.Active {
+		tx.releaseTwins(o, &next)
+	}
 }
 
 func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Result, *directory.Error) {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -85,7 +86,7 @@ func (t *transition) checkTwins() {
 	if t.deletedWithoutCopy {
 		t.forgetTwinsSinceBackup()
 	}
-	maps.DeleteFunc(t.stoppedTwins, func(pair twinPair, _ bool) bool { return isActive(t.after.findResource("user", pair.provisioned)) })
+	maps.DeleteFunc(t.stoppedTwins, func(pair twinPair, _ bool) bool { return t.isBackAtProvider(pair.provisioned) })
 	for _, user := range t.after.resources["user"] {
 		must, may := t.isStoppedTwin(user.id())
 		switch isUnconfirmed := user.getBool("unconfirmed"); {
@@ -97,6 +98,13 @@ func (t *transition) checkTwins() {
 			t.fail(noLockOut, "a user waits as a leaver's twin, and is none", "%s", t.describe(user))
 		}
 	}
+}
+
+// isBackAtProvider reports whether a user has just become active, and not through an owner's restore.
+func (t *transition) isBackAtProvider(id string) bool {
+	old := t.before.findResource("user", id)
+	isByProvider := strings.HasPrefix(t.action.operation, "SCIM ") || t.run != nil || old != nil && isActiveAtSource(old)
+	return isByProvider && !t.deletedWithoutCopy && !isActive(old) && isActive(t.after.findResource("user", id))
 }
 
 // forgetTwinsSinceBackup covers a restore without a copy, which brings back the backup's questions and answers.
@@ -155,10 +163,12 @@ func (sc *stepContext) createTwins(p *person) (twin, provisioned object) {
 	resource := object{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": name, "active": true}
 	s := sc.newSubstep()
 	s.next.about = p
-	id := s.callSCIM(http.MethodPost, "Users", "", resource).decodeJSON().id()
-	if sc.now.findResource("user", id) == nil {
+	s.callSCIM(http.MethodPost, "Users", "", resource)
+	created := sc.now.filterResources("user", fieldIs("user_name", name), fieldIs("source", "scim"))
+	if len(created) == 0 {
 		return nil, nil
 	}
+	id := created[0].id()
 	resource["emails"] = []object{{"value": primaryEmail(twin), "primary": true}}
 	sc.newSubstep().withExplicitChoices(id).callSCIM(http.MethodPut, "Users", id, resource)
 	return sc.now.findResource("user", twin.id()), sc.now.findResource("user", id)

@@ -15,6 +15,14 @@ func (w *workforce) twins() []api.Hold {
 	return list.Holds
 }
 
+// deprovisionSparingTwins leaves a leaver's twins active, as a removal before the upgrade does. The rules for sign-ins then decide.
+func (w *workforce) deprovisionSparingTwins(id string) {
+	for _, hold := range w.twins() {
+		w.answer(hold, api.HoldAnswer{Answer: "different_person"})
+	}
+	w.deprovision(id)
+}
+
 // addTwins gives Max a user of his own, and a SCIM user that shares only his account's ID with it.
 func (w *workforce) addTwins() (twin, provisioned string, account idpAccount) {
 	account = idpAccount{id: "0f6c1d52-7b1e-4c0a-9d57", email: "max@acme.example"}
