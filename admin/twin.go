@@ -20,7 +20,7 @@ func newLeaversTwinQuestion(o *state.Organization, user *directory.User) questio
 
 // findTwinQuestion returns the question about a twin who still has access. An unconfirmed user has a more urgent one under the same ID.
 func findTwinQuestion(view *state.View, o *state.Organization, user *directory.User) (question, bool) {
-	if view.Level() < levels.V0_43 || user.Is(directory.Unconfirmed) {
+	if view.Level() < levels.V0_43 || user.Is(directory.Unconfirmed|directory.Blocked) {
 		return question{}, false
 	}
 	q := question{id: string(user.ID), version: user.Version, cause: directory.HoldTwin, first: user.Created, user: user}

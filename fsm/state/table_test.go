@@ -88,6 +88,10 @@ func TestCheck_detectsCorruptTables(t *testing.T) {
 				GoogleSyncs.Put(o, &directory.GoogleSync{Organization: "acme"})
 				futureUsers.Put(s, &futureUser{ID: "ada", At: 9999, Seq: 1})
 				o.BindGoogleAccount("1001", slices.Collect(o.AllUsers())[0].ID)
+				o.PutTwin("twin", "erased", 0)
+				link := *slices.Collect(o.Links())[0]
+				link.Account.Other = directory.AccountID{Source: directory.SourceNameID, Subject: "name:other"}
+				Links.Put(o, &link)
 				blockedPersons.Put(o, &directory.BlockedPerson{Organization: "acme", User: "erased", Hashes: []string{"hash"}, Erased: 1})
 				c.apply(s, o)
 				if s.Publish().Check() == nil {

@@ -47,6 +47,18 @@ func TestTwin_byTheAccountsIDIsListedAndStops(t *testing.T) {
 	})
 }
 
+func TestTwin_whomAnOwnerRefusesIsListedAgainOnceUnblocked(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	twin, _, _ := w.addTwins()
+	if w.answer(w.twins()[0], api.HoldAnswer{Answer: "refuse"}); w.user(twin).Active || len(w.twins()) != 0 {
+		t.Errorf("the twin is active, or still listed: %+v", w.twins())
+	}
+	if w.Call("POST", "/users/"+twin+"/unblock", "", nil); len(w.twins()) != 1 {
+		t.Error("the twin is not listed")
+	}
+}
+
 func TestTwin_byTheAccountsSecondIDStops(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, true)
