@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/internal/api"
 	"domicile/oidc/oidctest"
 )
 
@@ -31,7 +30,7 @@ func (sc *stepContext) leaveWithBreakGlassAccount() {
 
 func (sc *stepContext) leaveAndReturn(user object, address string) {
 	_, cookie := sc.openLocalSession(address, "")
-	if !sc.isSignedIn(cookie) {
+	if !sc.canReadConnections(cookie) {
 		sc.fail(availability, "a new break-glass account cannot sign in", "%s", address)
 	}
 	if s := sc.newSubstep(); sc.randomBool(30) {
@@ -45,7 +44,7 @@ func (sc *stepContext) leaveAndReturn(user object, address string) {
 		return
 	}
 	sc.succeeded["departure with a break-glass account"]++
-	if sc.isSignedIn(cookie) {
+	if sc.canReadConnections(cookie) {
 		sc.fail(leavers, "a leaver's break-glass session is still open", "%s", address)
 	}
 	sc.checkBreakGlassAccount(address, false)
@@ -78,15 +77,16 @@ func (sc *stepContext) bringBack(id string) {
 
 func (sc *stepContext) checkBreakGlassAccount(address string, mustWork bool) {
 	switch _, cookie := sc.openLocalSession(address, ""); {
-	case mustWork && !sc.isSignedIn(cookie):
+	case mustWork && !sc.canReadConnections(cookie):
 		sc.fail(availability, "a break-glass account does not work again", "%s", address)
 	case !mustWork && cookie != "":
 		sc.fail(leavers, "a leaver signs in with a break-glass account", "%s", address)
 	}
 }
 
-func (sc *stepContext) isSignedIn(cookie string) bool {
-	request := must(http.NewRequestWithContext(sc.t.Context(), http.MethodGet, sc.region.URL+api.Base+"/session", nil))
+// canReadConnections reports whether a cookie gives the access of a break-glass session.
+func (sc *stepContext) canReadConnections(cookie string) bool {
+	request := must(http.NewRequestWithContext(sc.t.Context(), http.MethodGet, sc.region.URL+operationPath(do.ListConnections.Spec, sc.id), nil))
 	request.AddCookie(&http.Cookie{Name: "domicile_session", Value: cookie})
 	return readResponse(oidctest.NewBrowser(sc.world).Do(request)).isSuccess()
 }
