@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -210,7 +211,8 @@ func loadOrInitCredentials(tx *txn, o *state.Organization, email, handle string)
 		return directory.Credentials{}, directory.Errorf(directory.KindInvalid, "email", "the email address is not valid")
 	}
 	kind, user := o.AccountKind(email)
-	if kind == directory.AccountNone || kind == directory.AccountInvited && !o.CanAcceptInvitation(user, tx.now) {
+	isLeaver := kind == directory.AccountInvited && !user.Active && tx.state.Level() >= levels.V0_43
+	if kind == directory.AccountNone || isLeaver || kind == directory.AccountInvited && !o.CanAcceptInvitation(user, tx.now) {
 		return directory.Credentials{}, directory.Errorf(directory.KindForbidden, "email",
 			"this email address has no account in the organization")
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/oidc/oidctest"
 )
@@ -96,17 +95,10 @@ func (sc *stepContext) setBreakGlass(addresses ...string) bool {
 		object{"break_glass": append([]string{}, addresses...)}).isSuccess()
 }
 
-// removeBreakGlassAccounts also acknowledges their notices, as the leader would after sending them. An erasure waits for that.
 func (sc *stepContext) removeBreakGlassAccounts() {
 	if sc.deleted {
 		return
 	}
 	sc.setBreakGlass()
-	var ack command.AckMessages
-	for m := range sc.region.ledger.FSM.View().Messages() {
-		if m.Kind == directory.MessageBreakGlass || m.Kind == directory.MessageBreakGlassList {
-			ack.IDs = append(ack.IDs, directory.MessageID{Seq: m.Seq, Ordinal: m.Ordinal})
-		}
-	}
-	sc.region.ledger.MustApply("", &ack)
+	sc.acknowledgeMessages(directory.MessageBreakGlass, directory.MessageBreakGlassList)
 }

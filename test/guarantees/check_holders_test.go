@@ -31,7 +31,9 @@ func (t *transition) checkKeysAndLinks() {
 		switch want := t.after.hasRole(c.user, "owner"); {
 		case works && !want:
 			t.fail(leavers, "a "+c.kind+" works although its holder is not an active owner", "%s of %s", c.name, t.names[c.user])
-		case !works && want:
+		case !want:
+			t.succeeded[c.kind+" of a leaver"]++
+		case !works:
 			t.fail(availability, "a "+c.kind+" is refused although its holder has access", "%s of %s", c.name, t.names[c.user])
 		}
 	}
@@ -60,6 +62,9 @@ func hasStoppedInvitation(user object) bool { return user.getBool("invitation_st
 func (t *transition) checkInvitations() {
 	if t.signIn != nil && hasStoppedInvitation(t.before.findResource("user", t.signIn.user)) {
 		t.fail(leavers, "a stopped invitation was accepted", "%s", t.names[t.signIn.user])
+	} else if t.signIn != nil && t.signIn.reason() == "inactive" &&
+		len(t.before.filterResources("user", hasStoppedInvitation, t.belongsTo(t.signIn.person))) > 0 {
+		t.succeeded[holdings["pending invitations"]]++
 	}
 	if t.deletedWithoutCopy {
 		clear(t.senders) // The backup may be older than a resending.

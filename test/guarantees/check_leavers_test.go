@@ -34,8 +34,10 @@ func (t *transition) checkLeavers() {
 			len(t.after.filterResources("session", fieldIs("user", id))) > 0 {
 			t.fail(leavers, "a user whom the identity provider removed has access", "%s", mustEncodeJSON(user))
 		}
-		if browser := t.browsers[id]; browser != nil && t.sessionUser(t.organization, browser) == id {
-			t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
+		if browser := t.browsers[id]; browser != nil {
+			if t.succeeded[holdings["sessions"]]++; t.sessionUser(t.organization, browser) == id {
+				t.fail(leavers, "the browser of a removed user is signed in", "%s", id)
+			}
 		}
 		for _, p := range t.holders[id] {
 			for _, other := range t.after.filterResources("user", isActiveAtSource, t.belongsTo(p)) {

@@ -20,6 +20,7 @@
 //	google_test.go        what is true at Google
 //	googlerun_test.go     runs of the sync with Google, their faults and their interruptions
 //	googlelookup_test.go  the lookup of a Google account during its sign-in
+//	holdings_test.go      what a person holds, all of which is tried after a departure
 //	check_*_test.go       the guarantees
 //	steps_*_test.go       the steps
 //	*_cases_test.go       fixed histories

@@ -3,6 +3,7 @@ package guarantees
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"runtime"
@@ -42,7 +43,7 @@ type stepKind struct {
 
 var stepKinds = slices.Concat(providerSteps, peopleSteps, settingSteps, credentialSteps, previewSteps, restoreSteps,
 	transferSteps, tokenSteps, sessionSteps, groupSteps, samlSteps, identitySteps, requestSteps, legacySteps, holdSteps,
-	assertionSteps, replacementSteps, agentSteps, policySteps, breakGlassSteps)
+	assertionSteps, replacementSteps, agentSteps, policySteps, breakGlassSteps, localCredentialSteps)
 
 // identityKinds lists the kinds of steps that decide who a sign-in ends as.
 var identityKinds = slices.Concat(identitySteps, identitySteps, requestSteps, samlSteps, groupSteps, holdSteps)
@@ -238,7 +239,7 @@ func (totals *resultTotals) uncoveredOperations() (operations []string) {
 			operations = append(operations, row.ID)
 		}
 	}
-	for _, operation := range otherOperations {
+	for _, operation := range slices.Concat(otherOperations, slices.Sorted(maps.Values(holdings))) {
 		if totals.succeeded[operation] == 0 {
 			operations = append(operations, operation)
 		}
@@ -255,7 +256,6 @@ var otherOperations = []string{
 	"disclosure to an application", "disclosure to a key", "disclosure to a webhook", "disclosure to the feed",
 	"active user token", "active machine token", "token revocation",
 	"sign-in of the same user", "sign-in of another user", "sign-out", "session that a stricter policy ends",
-	"departure with a break-glass account",
 	"new SAML connection", "switch to SAML", "switch to OpenID Connect", "SAML sign-in",
 	"sign-in with changed groups", "sign-in with unchanged groups", "sign-in with missing groups",
 	"sign-in that keeps groups", "sign-in with groups that SCIM manages", "role from a sign-in", "expiry of memberships",
@@ -267,7 +267,7 @@ var otherOperations = []string{
 	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
 	"kept team", "imported membership", "import of a group after a sign-in",
 	agentConsent, agentAssertion, "agent after sign-out", "agent after " + do.RecoverOrganization.ID,
-	"agent that ends with its user's access", "agent that ends with its revocation", "agent that ends with its connection",
+	"agent that ends with its revocation", "agent that ends with its connection",
 	"agent that ends with its organization's deletion or move",
 	"forwarded SAML sign-in", "forwarded sign-in at an own redirect URI", "forwarded sign-in at a shared redirect URI",
 	"sign-in with a legacy key", "legacy values that two organizations share", "rejection of conflicting legacy values",

@@ -75,6 +75,9 @@ func (t *transition) checkAccessTokens() {
 		}
 		claims := t.introspect(token.region, token.text)
 		if !claims.getBool("active") {
+			if t.leavers[token.user] != nil {
+				t.succeeded[holdings["tokens"]]++
+			}
 			continue
 		}
 		if !exists || token.ended || t.after.organizationRecord().getBool("suspended") {
