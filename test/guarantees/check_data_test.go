@@ -59,7 +59,7 @@ func (t *transition) checkErasure() {
 	if t.signIn != nil && t.signIn.sent != nil && t.signIn.user == "" {
 		// A refusal with a person's own address belongs to that person, even if another person's account sends the same login.
 		for _, user := range t.before.filterUsers(t.belongsTo(t.signIn.person)) {
-			if primaryEmail(user) == t.signIn.sent.address {
+			if primaryEmail(user) == t.signIn.sent.address || user.id() == t.signIn.refusal.getString("user") {
 				values[user.id()] += t.signIn.sent.userName
 			}
 		}
