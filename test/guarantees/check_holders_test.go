@@ -103,6 +103,8 @@ func (t *transition) hasVouchedFor(user object) bool {
 		return old == nil
 	case do.SendInvitation.ID:
 		return isNamed
+	case do.ImportPart.ID:
+		return old != nil && old["role"] != user["role"]
 	case do.GiveRole.ID:
 		return isNamed && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
 	}

@@ -83,7 +83,8 @@ func (sc *stepContext) checkPreviewListsAllChanges(predicted object, before *obs
 			mustEncodeJSON(before.organizationRecord()["withheld_attributes"]) != mustEncodeJSON(
 				sc.now.organizationRecord()["withheld_attributes"])
 		// The answer "different person" stays stored, but is listed only while no other user has the account's address.
-		hidden = hidden || c.kind == "refused account" && sc.now.findResource(c.kind, c.id).getBool("declined")
+		hidden = hidden || c.kind == "refused account" &&
+			(sc.now.findResource(c.kind, c.id).getBool("declined") || before.findResource(c.kind, c.id).getBool("declined"))
 		if !listed && !hidden && !sc.endedWithProvider(c, before, sc.now) && (!isDerivedChange(c) || predicted.getInt("done") == 0) {
 			sc.fail(previews, "the preview lacks a change of "+c.kind+" "+c.field, "%v; predicted: %s", c,
 				mustEncodeJSON(predicted["steps"]))
