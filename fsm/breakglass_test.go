@@ -140,6 +140,18 @@ func TestBreakGlass_clearedMarkReturnsOnlyWithAnotherDeparture(t *testing.T) {
 	l.wantBreakGlass(annAddress, directory.BreakGlassActive)
 }
 
+func TestBreakGlass_stopsAgainWhenTheDeactivatedUserIsDeleted(t *testing.T) {
+	l := newBreakGlassLedger(t, levels.Max)
+	l.mustApply("acme", &command.PutRecovery{Email: annAddress, Handle: "ann", Hashes: []directory.Hash{testHash(500)}})
+	l.mustApply("acme", setActive(0, false))
+	l.mustApply("acme", &command.DeleteCredentials{Email: annAddress})
+	l.wantBreakGlass(annAddress, directory.BreakGlassStopped)
+	l.mustApply("acme", &command.ClearBreakGlassMark{Email: annAddress})
+	l.wantBreakGlass(annAddress, directory.BreakGlassActive)
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+	l.wantBreakGlass(annAddress, directory.BreakGlassStopped)
+}
+
 func TestBreakGlass_markIsIgnoredWithoutRootUserAndOwnerUnlessBlocked(t *testing.T) {
 	l := newBreakGlassLedger(t, levels.Max)
 	makeOwner := func(id directory.ResourceID) {
