@@ -18,6 +18,7 @@ import (
 const (
 	stallAnn       = `{"userName":"ann@acme.example","externalId":"e-ann","active":true}`
 	stallCat       = `{"userName":"cat@acme.example","externalId":"e-cat"}`
+	stallDee       = `{"userName":"%s@acme.example","externalId":"00u1a2b3c4d5e6f7g8h9"}`
 	stallSupport   = `{"displayName":"Support","externalId":"e-support"}`
 	opSetTitle     = `{"op":"replace","path":"title","value":"Engineer"}`
 	opSetActive    = `{"op":"replace","path":"active","value":true}`
@@ -116,6 +117,13 @@ func TestStall_refusesWritesThatCouldUndoNewerOnes(t *testing.T) {
 		"create of a renamed leaver": {func(e *stallEnv) {
 			e.patch(e.t, scim.Users, e.create(e.t, scim.Users, stallCat), opSetInactive+`,{"op":"replace","path":"userName","value":"x"}`)
 		}, createCat},
+		"create that would bring back a user who has returned and left again": {
+			func(e *stallEnv) {
+				e.remove(scim.Users, e.create(e.t, scim.Users, fmt.Sprintf(stallDee, "dee")))
+				e.remove(scim.Users, e.create(e.t, scim.Users, fmt.Sprintf(stallDee, "dee.new")))
+			},
+			func(e *stallEnv) error { return e.post(scim.Users, fmt.Sprintf(stallDee, "dee.other")) },
+		},
 		"PATCH that adds a removed member": {emptySales, func(e *stallEnv) error { return e.change(scim.Groups, e.sales, e.addAnn()) }},
 		"PUT with a removed member": {emptySales, func(e *stallEnv) error {
 			return e.put(scim.Groups, e.sales, `{"displayName":"Sales","members":[{"value":"`+e.ann+`"}]}`)
