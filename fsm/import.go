@@ -116,7 +116,7 @@ func putSCIMID(tx *txn, o *state.Organization, p *command.PutSCIMID) (command.Re
 		return command.Result{}, directory.Errorf(directory.KindConflict, "scim_id",
 			"SCIM ID %q is already used by another user or group", p.SCIMID)
 	}
-	if _, importedHere := o.ImportRecord(p.ID); !importedHere && tx.state.IsImportedInAnyOrganization(p.ID) {
+	if !o.IsImported(p.ID) && tx.state.IsImportedInAnyOrganization(p.ID) {
 		return command.Result{}, directory.Errorf(directory.KindConflict, "id",
 			"ID %s is already used by another user or group", p.ID)
 	}

@@ -150,6 +150,9 @@ func (tx *txn) changeUserSource(o *state.Organization, ids []directory.ResourceI
 		}
 		tx.state.DropInvitation(o, user.ID)
 		preventProviderTakeover(o, user.ID)
+		if user.Source == directory.SourceSCIM && tx.state.Level() >= levels.V0_43 {
+			o.NoteTakenBack(user.ID)
+		}
 		tx.releaseFormerNames(o, user)
 		touchParentGroups(tx, o, user.Number) // SCIM lists only provisioned users as members, so the user's groups change too
 		converted++

@@ -98,6 +98,7 @@ func returnUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command
 		state.DeletedUsers.Delete(o, deleted)
 		tx.trackAbsence(o, former, next) // A deactivation before the deletion counts until the next sign-in.
 	}
+	tx.applyBlocksOfOthers(o, next)
 	tx.restrict(o, deactivated, next)
 	o.PutUser(deactivated, next)
 	tx.releaseFormerNames(o, former)
@@ -109,6 +110,20 @@ func returnUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command
 	tx.subject = userSyncSubject(next, u.Attributes)
 	tx.audit("user.returned", string(u.ID), "", changes...)
 	return tx.resultForChange(former.Created), nil
+}
+
+// applyBlocksOfOthers treats a returning user like a new one, because the person may have been blocked as another user since they
+// left. Call it before restrict, which derives the user's status from what it stores.
+func (tx *txn) applyBlocksOfOthers(o *state.Organization, user *directory.User) {
+	if o.HasBlock(user.ID) || o.IsExternalIDBlocked(user.ExternalID) {
+		o.PutBlock(user)
+		return
+	}
+	absence, ok := o.Absence(user.ID)
+	isAsked := ok && absence.Asked != 0
+	if blocked := o.BlockedPersonsLike(user); len(blocked) > 0 && !isAsked {
+		o.PutAbsence(&directory.Absence{Former: user, Asked: tx.now, Blocked: blocked})
+	}
 }
 
 func (tx *txn) checkReturn(o *state.Organization, u *command.ReplaceUser, old, next *directory.User) *directory.Error {

@@ -111,6 +111,10 @@ func TestCreateUser_takesOverNoInvitedUserInDoubt(t *testing.T) {
 			ann := env.user(env.create(t, scim.Users, annJSON("00u1")))
 			env.ledger.MustApply(env.org, &command.ConvertUsers{IDs: []directory.ResourceID{ann.ID}, To: directory.SourceInvited})
 		}, annJSON("00u1"), convert},
+		"taken back without an externalId": {func(t *testing.T, env *testEnv) {
+			ann := env.user(env.create(t, scim.Users, annJSON("")))
+			env.ledger.MustApply(env.org, &command.ConvertUsers{IDs: []directory.ResourceID{ann.ID}, To: directory.SourceInvited})
+		}, annJSON(""), convert},
 		"with groups from sign-ins": {func(t *testing.T, env *testEnv) {
 			ann := env.user(env.signInJustInTime(annAddress, "staff"))
 			env.ledger.MustApply(env.org, &command.ConvertUsers{IDs: []directory.ResourceID{ann.ID}, To: directory.SourceInvited})
@@ -205,6 +209,45 @@ func TestReturnedUser_losesTheOwnerRoleAndKeepsABlock(t *testing.T) {
 		env.ledger.MustApply(env.org, &command.BlockUser{ID: block.ID})
 		if got := env.roleOf(ann); got != directory.RoleMember {
 			t.Errorf("the role is %q", got)
+		}
+	})
+}
+
+func TestReturnedUser_isBlockedIfAnErasedUserWithTheirIDWas(t *testing.T) {
+	forEachRemoval(t, func(t *testing.T, env *testEnv, remove func(string)) {
+		ann := env.create(t, scim.Users, annJSON(lifelongID))
+		second := env.user(env.create(t, scim.Users, renamedJSON(lifelongID))).ID
+		remove(ann)
+		env.ledger.MustApply(env.org, &command.BlockUser{ID: second, Blocked: true})
+		env.ledger.MustApply(env.org, &command.DeleteUser{ID: second, Erase: true})
+		env.create(t, scim.Users, providerUserJSON("third", "third@acme.example", lifelongID))
+		if user := env.user(ann); !user.Is(directory.Blocked) {
+			t.Errorf("the user is %+v, want them blocked", user)
+		}
+	})
+}
+
+func TestReturnedUser_isUnconfirmedIfTheyMatchABlockedPerson(t *testing.T) {
+	forEachRemoval(t, func(t *testing.T, env *testEnv, remove func(string)) {
+		fields := command.OrganizationFields(env.currentOrganization().Record().OrganizationFields)
+		fields.RootEmail, fields.BreakGlass = "root@acme.example", []string{annAddress}
+		env.ledger.MustApply(env.org, &command.UpdateOrganization{OrganizationFields: fields})
+		second := env.user(env.addInvitedUser(renamedAddress)).ID
+		ann := env.create(t, scim.Users, annJSON(lifelongID))
+		remove(ann)
+		env.ledger.MustApply(env.org, &command.BlockUser{ID: second, Blocked: true})
+		env.ledger.MustApply(env.org, &command.DeleteUser{ID: second})
+		env.create(t, scim.Users, renamedJSON(lifelongID))
+		user, o := env.user(ann), env.currentOrganization()
+		if !user.AwaitsAnswer() || o.QuestionAbout(user) != directory.HoldBlockedPerson || !o.IsBreakGlassStopped(annAddress) {
+			t.Fatalf("the user is %+v, and their break-glass account is %s", user, o.BreakGlassStatus(annAddress))
+		}
+		if err := env.ledger.FSM.View().Check(); err != nil {
+			t.Error(err)
+		}
+		env.ledger.MustApply(env.org, &command.ConfirmUser{ID: user.ID, NotBlocked: true})
+		if !env.user(ann).Active || env.currentOrganization().IsBreakGlassStopped(annAddress) {
+			t.Error("the answer has not ended the restrictions")
 		}
 	})
 }

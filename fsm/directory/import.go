@@ -24,7 +24,8 @@ type ImportRecord struct {
 	UnverifiedEmail string
 	// Returned means that the identity provider has created the user again, and that only SCIMID names them in SCIM.
 	Returned bool
-	// NeverImported means that the record exists only because the user has returned. A test copy may have a user with the same ID.
+	// NeverImported means that the record exists only because the user has returned, or was taken back from the identity provider.
+	// A test copy may have a user with the same ID.
 	NeverImported bool
 }
 

@@ -10,8 +10,8 @@ import (
 )
 
 var (
-	// Imports holds the users and groups that were imported from another service, and the users whose SCIM ID has changed.
-	// A deleted user's record is kept for as long as the user can be restored.
+	// Imports holds the users and groups that were imported from another service, the users whose SCIM ID has changed, and those
+	// whom an owner has taken back from the identity provider. A deleted user's record is kept for as long as the user can be restored.
 	Imports = declareTable(table[*directory.ImportRecord]{
 		frame: frameImported, fields: record.Imported,
 		order:        lessImportRecord,
@@ -78,12 +78,21 @@ func (o *Organization) IsImported(id directory.ResourceID) bool {
 
 // ReissueSCIMID gives a user who returns the only ID by which the identity provider knows them from now on.
 func (o *Organization) ReissueSCIMID(user directory.ResourceID, scimID string) {
-	next := directory.ImportRecord{Organization: o.record.ID, ID: directory.ResourceID(strings.Clone(string(user))), NeverImported: true}
-	if imported, ok := o.ImportRecord(user); ok {
-		next = *imported
-	}
+	next := o.copyOrNewImportRecord(user)
 	next.SCIMID, next.Returned = strings.Clone(scimID), true
-	Imports.Put(o, &next)
+	Imports.Put(o, next)
+}
+
+// NoteTakenBack records that an owner has taken a user back from the identity provider; see hasAcceptedInvitation.
+func (o *Organization) NoteTakenBack(user directory.ResourceID) {
+	Imports.Put(o, o.copyOrNewImportRecord(user))
+}
+
+func (o *Organization) copyOrNewImportRecord(user directory.ResourceID) *directory.ImportRecord {
+	if imported, ok := o.ImportRecord(user); ok {
+		return new(*imported)
+	}
+	return &directory.ImportRecord{Organization: o.record.ID, ID: directory.ResourceID(strings.Clone(string(user))), NeverImported: true}
 }
 
 // HasReturned reports whether ReissueSCIMID was called for a user.

@@ -43,11 +43,12 @@ func (o *Organization) isInOwnDomain(user *directory.User) bool {
 	return slices.Contains(o.record.Domains, directory.EmailDomain(user.Email()))
 }
 
-// hasAcceptedInvitation reports whether a user with the source "invited" came by an invitation, and has accepted it. An invitation
-// gives no externalId, so a user who has one was converted by an owner, and SCIM must not undo that.
+// hasAcceptedInvitation reports whether a user with the source "invited" came by an invitation, and has accepted it. SCIM must not
+// undo an owner's conversion. Those from before v0.43 left no record, but an invitation gives no externalId.
 func (o *Organization) hasAcceptedInvitation(user *directory.User) bool {
 	_, isOpen := o.Invitation(user.ID)
-	return !isOpen && user.ExternalID == "" && !o.IsImported(user.ID)
+	_, wasImportedOrTakenBack := o.ImportRecord(user.ID)
+	return !isOpen && !wasImportedOrTakenBack && user.ExternalID == ""
 }
 
 // GroupsFromSignIns returns the groups that a user is in because a sign-in has named them.

@@ -46,12 +46,25 @@ func (t *transition) checkTakeover() {
 	}
 }
 
-// awaitsTakeover reports whether SCIM must take over a user when it creates somebody with their name. An invited user who has an
-// externalId was converted by an owner, and an imported one has rules of their own.
+// awaitsTakeover reports whether SCIM must take over a user when it creates somebody with their name. An imported user has rules
+// of their own.
 func (o *organization) awaitsTakeover(user object) bool {
-	hasAccepted := user["source"] == "invited" && user["invitation"] == nil && user["external_id"] == nil && !o.importedUsers[user.id()]
+	hasAccepted := user["source"] == "invited" && user["invitation"] == nil && !o.wasTakenBack(user) && !o.importedUsers[user.id()]
 	isInOwnDomain := slices.Contains(o.now.organizationRecord().getStrings("domains"), domainOf(primaryEmail(user)))
 	return isActiveAtSource(user) && (user["source"] == "jit" || hasAccepted && isInOwnDomain)
+}
+
+func (o *organization) wasTakenBack(user object) bool {
+	return o.takenBack[user.id()] || user["external_id"] != nil
+}
+
+// recordTakenBack remembers the users whom an owner has converted from SCIM.
+func (t *transition) recordTakenBack() {
+	for _, user := range t.after.filterResources("user", fieldIs("source", "invited")) {
+		if t.before.findUser(user.id())["source"] == "scim" && !t.deletedWithoutCopy {
+			t.takenBack[user.id()] = true
+		}
+	}
 }
 
 func (t *transition) checkUserTakenOver(old, user object) {
@@ -60,7 +73,7 @@ func (t *transition) checkUserTakenOver(old, user object) {
 	switch {
 	case isRemoved(old):
 		t.fail(leavers, "SCIM took over an inactive user", "%s", t.describe(old))
-	case old["source"] == "invited" && old["external_id"] != nil:
+	case old["source"] == "invited" && t.wasTakenBack(old):
 		t.fail(revocations, "SCIM took over a user whom an owner had converted", "%s", t.describe(old))
 	case hadGroups && !t.isTakeoverAllowed:
 		t.fail(signInGroups, "SCIM ended groups from sign-ins without an owner's consent", "%s", t.describe(old))
@@ -123,6 +136,12 @@ func (t *transition) checkNobodyShouldReturn(user object) {
 	if isRemoved(former) && (former["deleted"] == nil || t.deletedBySCIM[former.id()]) {
 		t.fail(rightPerson, "a leaver's lifelong ID got a second user", "%s", t.describe(former, user))
 	}
+}
+
+// hasReturned reports whether the action has brought a user back under a new SCIM ID. Blocks treat such a user like a new one.
+func (t *transition) hasReturned(user object) bool {
+	old := t.before.findUser(user.id())
+	return user.id() == t.provisionedUser() && old["source"] == "scim" && old["scim_id"] != user["scim_id"]
 }
 
 func (t *transition) checkReturnedUser(old, user object, duplicates []object) {

@@ -118,7 +118,7 @@ func (t *transition) checkBlockedPerson(user object) bool {
 	id := user.id()
 	waits := user.getBool("unconfirmed") && t.describeQuestion(t.organization, id)["cause"] == "blocked_person"
 	_, waited := t.suspects[id]
-	switch isNew := t.before.findUser(id) == nil; {
+	switch isNew := t.before.findUser(id) == nil || t.hasReturned(user) && !t.before.findUser(id).getBool("unconfirmed"); {
 	case t.deletedWithoutCopy:
 		if delete(t.suspects, id); waits { // The backup is from before the answer.
 			t.suspects[id] = nil

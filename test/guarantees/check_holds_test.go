@@ -173,7 +173,7 @@ func (t *transition) checkBlock(user object) {
 	id, externalID := user.id(), user.getString("external_id")
 	old := t.before.findResource("user", id)
 	_, isBlocked := t.blocked[id]
-	inherits := (old == nil || old["external_id"] != user["external_id"]) && t.isExternalIDBlocked(externalID)
+	inherits := (old == nil || old["external_id"] != user["external_id"] || t.hasReturned(user)) && t.isExternalIDBlocked(externalID)
 	isFromBackup := t.deletedWithoutCopy && user.getBool("blocked")
 	supersedes := old == nil && user.getBool("blocked") && slices.ContainsFunc(t.before.resources["user"], func(former object) bool {
 		return former.getBool("blocked") && t.after.findResource("user", former.id()) == nil

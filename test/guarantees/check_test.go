@@ -116,6 +116,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.recordHold()
 		t.checkTakeover()
 		t.recordDeletionsBySCIM()
+		t.recordTakenBack()
 		t.checkOwnerChanges()
 		t.updateIdentities()
 		t.checkRestrictions()

@@ -15,12 +15,13 @@ type identityModel struct {
 	everNamed map[string]map[string]bool // all current and former names, addresses and external IDs
 
 	deletedBySCIM map[string]bool
+	takenBack     map[string]bool
 }
 
 func newIdentityModel() identityModel {
 	return identityModel{
 		holders: map[string][]*person{}, accounts: map[string][]*knownAccount{}, everNamed: map[string]map[string]bool{},
-		deletedBySCIM: map[string]bool{},
+		deletedBySCIM: map[string]bool{}, takenBack: map[string]bool{},
 	}
 }
 
