@@ -29,7 +29,8 @@ func (tx *txn) isLeaversKey() bool {
 // createsWayIn reports whether a command would give its actor access that outlasts the actor's own.
 func (tx *txn) createsWayIn(p command.Payload) bool {
 	switch p := p.(type) {
-	case *command.CreateKey, *command.CreateToken, *command.CreateSCIMClient, *command.RotateSCIMSecret, *command.CreateMachineClient:
+	case *command.CreateKey, *command.CreateToken, *command.CreateSCIMClient, *command.RotateSCIMSecret, *command.CreateMachineClient,
+		*command.ClearBreakGlassMark:
 		return true
 	case *command.UpdateOrganization:
 		o, ok := tx.state.Organization(tx.organizationID)

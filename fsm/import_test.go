@@ -63,3 +63,12 @@ func TestImport(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestImport_takesNoIDOfAnotherOrganizationForAUserWhoWasTakenBack(t *testing.T) {
+	l := newLedgerAtLevel(t, levels.Max, 1)
+	l.mustApply("beta", &command.CreateOrganization{OrganizationFields: command.OrganizationFields{Slug: "beta", Name: "Beta"}})
+	l.mustApply("beta", &command.Import{Steps: []command.Payload{createInvitedUserCommand(0)}})
+	l.mustApply("acme", &command.ConvertUsers{IDs: []directory.ResourceID{userID(0)}, To: directory.SourceInvited})
+	l.checkAndReloadFromSnapshot()
+	l.mustReject("acme", &command.PutSCIMID{ID: userID(0), SCIMID: "1"}, directory.KindConflict)
+}

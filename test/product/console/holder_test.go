@@ -322,3 +322,12 @@ func TestUpgrade_givesKeysOfEarlierLeaversThirtyDays(t *testing.T) {
 	h.Env.Ledger.Advance(time.Minute)
 	h.wantKey(h.key, http.StatusUnauthorized)
 }
+
+func TestUpgrade_letsNoLeaversKeyClearABreakGlassMark(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_42)))
+	address := regiontest.FetchJSON[api.User](h.Env, regiontest.AdminRequest{Method: "GET", Path: h.Path + h.ann}).UserName
+	h.asOperator("PATCH", "", `{"break_glass":["`+address+`"]}`)
+	h.send(departures["deactivation"].leave)
+	h.Env.Ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_43})
+	h.withKey(h.key, http.StatusForbidden, "POST", "/break-glass-accounts/clear-mark", `{"email":"`+address+`"}`)
+}
