@@ -97,22 +97,27 @@ func (t *transition) checkErasure() {
 			t.erased[user.id()] = true
 		}
 	}
-	var erased []string
+	var erased, sentAgain []string
 	for _, m := range t.markers {
 		held, remaining := false, false
 		for id := range t.markerHolders[m.String()] {
 			held, remaining = true, remaining || !t.erased[id]
 		}
-		if held && !remaining && t.isKeptByHold(m.String()) {
+		switch {
+		case !held || remaining:
+		case t.isKeptByHold(m.String()):
 			t.markerHolders[m.String()][noUser] = true
-		} else if held && !remaining {
+		case slices.Contains(t.sentAgain, m): // It must be gone now, but the next sign-in stores it again.
+			sentAgain = append(sentAgain, m.String())
+			t.markerHolders[m.String()][noUser] = true
+		default:
 			erased = append(erased, m.String())
 			m.generation++
 		}
 	}
-	if len(erased) > 0 {
-		t.erasedMarkers = append(t.erasedMarkers, erased...)
-		t.checkExportsOmit(erased)
+	t.erasedMarkers = append(t.erasedMarkers, erased...)
+	if gone := slices.Concat(erased, sentAgain); len(gone) > 0 {
+		t.checkExportsOmit(gone)
 	}
 }
 

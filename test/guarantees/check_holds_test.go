@@ -307,13 +307,14 @@ func (t *transition) isKeptByHold(marker string) bool {
 			return true
 		}
 	}
-	refused := slices.Collect(maps.Values(t.everRefused))
 	for _, d := range t.differences {
-		if !t.erased[d.user] {
-			refused = append(refused, d.assertion)
+		hadAddress := func(id string) bool { return t.everNamed[id][d.email()] }
+		isInForce := !d.isWithdrawn && !t.erased[d.user]
+		if isInForce && strings.Contains(d.email(), marker) && !slices.ContainsFunc(slices.Collect(maps.Keys(t.erased)), hadAddress) {
+			return true
 		}
 	}
-	return slices.ContainsFunc(refused, func(a *assertion) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.everRefused)), func(a *assertion) bool {
 		return strings.Contains(a.address+a.unverifiedAddress, marker) && !namesErasedUser(a)
 	})
 }

@@ -82,6 +82,7 @@ type action struct {
 	successor *person
 	written   struct{ user, body string } // the user whom a SCIM request changes, and what it sends
 	ownersWord
+	sentAgain []*marker // the markers of an erased person whom the identity provider still admits
 
 	agentConnection string                  // through which an agent is connected
 	endsAgents      func(agent object) bool // selects the agents that the caller revokes

@@ -75,17 +75,14 @@ func (sc *stepContext) checkGroupsOfSuccessor(user object, chosen []string) {
 // eraseEmployee erases the user of somebody whom the identity provider still admits with the same account and names. Those values
 // then arrive again, so they keep their markers.
 func (sc *stepContext) eraseEmployee(p *person, user object) {
-	for _, m := range []*marker{p.marker, p.mailbox.marker(), p.login.login} {
-		if holders := sc.markerHolders[m.String()]; holders != nil {
-			holders[noUser] = true
-		}
-	}
 	if user["source"] == "scim" {
 		sc.newSubstep().deprovision(user)
 	} else {
 		sc.newSubstep().runOperation(do.DeleteUser.Spec, nil, user.id())
 	}
-	sc.newSubstep().runOperation(do.EraseUser.Spec, nil, user.id())
+	s := sc.newSubstep()
+	s.next.sentAgain = []*marker{p.marker, p.mailbox.marker(), p.login.login}
+	s.runOperation(do.EraseUser.Spec, nil, user.id())
 }
 
 // returnAfterErasure lets an erased person, who may have been blocked, sign in or be provisioned again.
