@@ -45,7 +45,7 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 	if err != nil {
 		return api.User{}, err
 	}
-	out := s.toAPIUser(call, o, &directory.User{
+	user := &directory.User{
 		ID:          id,
 		Source:      directory.SourceInvited,
 		Active:      fields.Active,
@@ -54,7 +54,13 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 		Emails:      fields.Emails,
 		Created:     result.Created,
 		Modified:    result.Modified,
-	})
+	}
+	if after, err := s.Organization(ctx, call); err == nil { // The invitation has succeeded even if this read fails.
+		if stored, ok := after.User(id); ok { // The ledger may have blocked the user, or left them unconfirmed.
+			user.Active, user.Restrictions = stored.Active, stored.Restrictions
+		}
+	}
+	out := s.toAPIUser(call, o, user)
 	out.ReferenceID = in.ReferenceID
 	out.Invitation = s.toAPIInvitation(o, fields.UserNameKey, &directory.Invitation{
 		Sent: result.Created, Expires: invitation.Expires, ReturnURL: in.ReturnURL, NoEmail: in.NoEmail,

@@ -49,7 +49,7 @@ func (s *Service) toAPIUser(call api.Call, o *state.Organization, u *directory.U
 	}
 	if invitation, open := o.Invitation(u.ID); open {
 		out.Invitation = s.toAPIInvitation(o, u.UserNameKey, invitation)
-		out.Invitation.Stopped = o.IsInvitationStopped(u, directory.Time(s.deps.Now().UnixMicro()))
+		out.Invitation.Stopped = u.Active && o.IsInvitationStopped(u, directory.Time(s.deps.Now().UnixMicro()))
 	}
 	return out
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"domicile/fsm/command"
@@ -73,6 +74,48 @@ func TestBlockedPerson_questionOutlastsTheProvidersRequests(t *testing.T) {
 	l.mustApply("acme", &command.ConfirmUser{ID: userID(1), NotBlocked: true})
 	l.assertStatus(1, true, true)
 	l.assertStatus(0, false, true)
+}
+
+func TestBlockedPerson_delaysTheInvitationEmailUntilTheUserIsActive(t *testing.T) {
+	const invited = "invited"
+	for name, steps := range map[string][]command.Payload{
+		"different person": {&command.ConfirmUser{ID: invited, NotBlocked: true}},
+		"same person":      {&command.ConfirmUser{ID: invited}, &command.BlockUser{ID: invited}},
+	} {
+		for _, noEmail := range []bool{false, true} {
+			l := newLedgerWithBlockedUser(t)
+			l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+			invite := createUserWithEmailCommand(invited, directory.SourceInvited, testUserFields(0, true).Emails[0])
+			invite.NoEmail = noEmail
+			l.mustApply("acme", invite)
+			countEmails := func() int { return strings.Count(l.formatMessages(directory.MessageSetup), invite.UserNameKey) }
+			for _, step := range steps {
+				if countEmails() != 0 {
+					t.Errorf("%s: an inactive user gets an email", name)
+				}
+				l.mustApply("acme", step)
+			}
+			if got := countEmails(); (got == 0) != noEmail || got > 1 {
+				t.Errorf("%s: %d emails with NoEmail=%t", name, got, noEmail)
+			}
+		}
+	}
+}
+
+func TestUnconfirmedInvitee_passesOnNoRoleFromASenderWhoHasLeft(t *testing.T) {
+	for hasLeft, want := range map[bool]string{false: "administrator", true: "member"} {
+		l := newLedgerWithBlockedUser(t)
+		l.mustApply("acme", &command.DeleteUser{ID: userID(0), Erase: true})
+		l.provision(1, "", true)
+		l.mustApply("acme", &command.ChangeGrants{Put: []command.Grant{{User: userID(1), Role: directory.RoleOwner}}})
+		invite := createUserWithEmailCommand("invited", directory.SourceInvited, testUserFields(0, true).Emails[0])
+		invite.Grants = []command.Grant{{Role: directory.RoleAdministrator}}
+		l.mustApplyAs(directory.ActorUserPrefix+string(userID(1)), invite)
+		l.provision(1, "", !hasLeft)
+		l.createNamesake(2)
+		l.mustApply("acme", &command.ConfirmUser{ID: userID(2), NotBlocked: true})
+		l.assertAccess(userID(2), want)
+	}
 }
 
 func TestUnblock_endsTheHashesAndTheQuestionsAboutThePerson(t *testing.T) {

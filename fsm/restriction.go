@@ -69,7 +69,8 @@ func recordQuestionForFeed(o *state.Organization, old, next *directory.User, out
 	}
 }
 
-// setRestrictions stores a user with other restrictions, and ends the sessions of one who is inactive afterward.
+// setRestrictions stores a user with other restrictions, and ends the sessions of one who is inactive afterward. One who is active
+// afterward gets their pending invitation, because no email goes to an inactive user.
 func (tx *txn) setRestrictions(
 	o *state.Organization, old *directory.User, restrictions directory.Restrictions, outcome directory.HoldOutcome,
 ) {
@@ -81,6 +82,8 @@ func (tx *txn) setRestrictions(
 	recordQuestionForFeed(o, old, &next, outcome)
 	if !next.Active {
 		tx.state.DeleteSessionsOf(o, old.Number, nil)
+	} else if invitation, pending := o.Invitation(old.ID); pending && !invitation.NoEmail && tx.state.Level() >= levels.V0_43 {
+		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: next.UserNameKey})
 	}
 }
 

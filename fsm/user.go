@@ -72,7 +72,7 @@ func createUser(tx *txn, o *state.Organization, c *command.CreateUser) (command.
 		tx.createInvitation(o, user, &c.Invitation)
 	}
 	tx.subject = userSyncSubject(user, c.Attributes)
-	if user.Source == directory.SourceInvited && tx.state.Level() >= levels.V0_2 && !c.NoEmail {
+	if user.Source == directory.SourceInvited && tx.state.Level() >= levels.V0_2 && !c.NoEmail && !user.Is(directory.Unconfirmed) {
 		tx.enqueueMessage(directory.Message{Kind: directory.MessageSetup, Subject: user.UserNameKey})
 	}
 	tx.auditUserCreated(user, replaced, c.ReferenceID)

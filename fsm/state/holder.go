@@ -77,7 +77,9 @@ func (o *Organization) IsInvitationStopped(user *directory.User, now directory.T
 	if !pending || invitation.Sender == "" {
 		return false
 	}
-	role := o.DeriveAccess(user, now).Role
+	active := *user // An inactive user has no role, but SCIM would still inherit that of the invitation.
+	active.SetStatus(true, 0)
+	role := o.DeriveAccess(&active, now).Role
 	return role.Rank() >= directory.RoleAdministrator.Rank() &&
 		(directory.ParseActor(invitation.Sender).Kind == directory.ActorKey || o.HasLostRole(invitation.Sender, role, now))
 }

@@ -90,6 +90,29 @@ func TestBlockedPerson_isRecognizedByTheAccountUnderAnotherAddress(t *testing.T)
 	}
 }
 
+func TestBlockedPerson_invitationReportsThatTheUserWaits(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	ann := w.wantNewUser(idpAccount{id: "ann", email: "ann@acme.example"})
+	w.block(ann)
+	w.erase(ann)
+	var invited api.User
+	if w.Call("POST", "/users", `{"email":"ann@acme.example"}`, &invited); invited.Active || !invited.Unconfirmed {
+		t.Errorf("the invitation returned %+v", invited)
+	}
+}
+
+func TestBlockedPerson_holdsAJustInTimeUserAtTheAddressOnce(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		ann, andre := idpAccount{id: "id-ann", email: "ann@acme.example"}, idpAccount{id: "id-andre", email: "ann@acme.example"}
+		blocked := w.wantNewUser(ann)
+		w.block(blocked)
+		w.erase(blocked)
+		w.want(directory.HoldBlockedPerson, andre)
+		w.want(w.answer(w.holdOf(andre), api.HoldAnswer{Answer: "different_person"}).User, andre)
+	})
+}
+
 func TestBlockedPerson_isNotAskedAboutTwice(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
