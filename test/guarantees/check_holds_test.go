@@ -173,7 +173,7 @@ func (t *transition) checkBlock(user object) {
 	id, externalID := user.id(), user.getString("external_id")
 	old := t.before.findResource("user", id)
 	_, isBlocked := t.blocked[id]
-	inherits := (old == nil || old["external_id"] != user["external_id"]) && t.isExternalIDBlocked(externalID)
+	inherits := (old == nil || old["external_id"] != user["external_id"] || t.hasReturned(user)) && t.isExternalIDBlocked(externalID)
 	isFromBackup := t.deletedWithoutCopy && user.getBool("blocked")
 	supersedes := old == nil && user.getBool("blocked") && slices.ContainsFunc(t.before.resources["user"], func(former object) bool {
 		return former.getBool("blocked") && t.after.findResource("user", former.id()) == nil
@@ -310,13 +310,14 @@ func (t *transition) isKeptByHold(marker string) bool {
 			return true
 		}
 	}
-	refused := slices.Collect(maps.Values(t.everRefused))
 	for _, d := range t.differences {
-		if !t.erased[d.user] {
-			refused = append(refused, d.assertion)
+		hadAddress := func(id string) bool { return t.everNamed[id][d.email()] }
+		isInForce := !d.isWithdrawn && !t.erased[d.user]
+		if isInForce && strings.Contains(d.email(), marker) && !slices.ContainsFunc(slices.Collect(maps.Keys(t.erased)), hadAddress) {
+			return true
 		}
 	}
-	return slices.ContainsFunc(refused, func(a *assertion) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.everRefused)), func(a *assertion) bool {
 		return strings.Contains(a.address+a.unverifiedAddress, marker) && !namesErasedUser(a)
 	})
 }
