@@ -1,6 +1,7 @@
 package region
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -27,19 +28,23 @@ const sampleSize = 50
 //
 // The organization must have the default group mappings and no manual assignments. There must be no concurrent writes.
 func (r *Region) CheckDerivedAccess(ctx context.Context, o Organization) (int, error) {
-	want, userIDs, err := r.loadExpectedTeams(ctx, o)
+	want, scimIDs, err := r.loadExpectedTeams(ctx, o)
+	if err != nil {
+		return 0, err
+	}
+	userIDs, err := r.loadUserIDs(ctx, o)
 	if err != nil {
 		return 0, err
 	}
 	for _, node := range r.Nodes {
-		if err := errors.Join(r.compareTeams(ctx, node, o, want), r.compareUsers(ctx, node, o, want, userIDs)); err != nil {
+		if err := errors.Join(r.compareTeams(ctx, node, o, want), r.compareUsers(ctx, node, o, want, scimIDs, userIDs)); err != nil {
 			return 0, fmt.Errorf("access at %s: %w", node.Name, err)
 		}
 	}
 	return len(want), nil
 }
 
-// loadExpectedTeams reads the groups and users over SCIM, and returns the expected teams and the IDs of the active users.
+// loadExpectedTeams reads the groups and users over SCIM, and returns the expected teams and the SCIM IDs of the active users.
 func (r *Region) loadExpectedTeams(ctx context.Context, o Organization) (teamMembers, []string, error) {
 	active := make(map[string]bool)
 	err := r.forEachResource(ctx, o, "/Users", "active", func(raw json.RawMessage) error {
@@ -75,6 +80,24 @@ func (r *Region) loadExpectedTeams(ctx context.Context, o Organization) (teamMem
 		return nil
 	})
 	return teams, slices.Sorted(maps.Keys(active)), err
+}
+
+// loadUserIDs maps SCIM IDs to user IDs. They differ for a user who has returned.
+func (r *Region) loadUserIDs(ctx context.Context, o Organization) (map[string]string, error) {
+	ids := make(map[string]string)
+	for token := ""; ; {
+		var page api.Users
+		query := url.Values{"page_size": {"200"}, "page_token": {token}}
+		if err := r.CallAdmin(ctx, r.Nodes[0], http.MethodGet, "/organizations/"+o.ID+"/users?"+query.Encode(), nil, &page); err != nil {
+			return nil, err
+		}
+		for _, user := range page.Users {
+			ids[cmp.Or(user.SCIMID, user.ID)] = user.ID
+		}
+		if token = page.NextPageToken; token == "" {
+			return ids, nil
+		}
+	}
 }
 
 // forEachResource calls visit for each resource in a SCIM list. It requests only the ID and the given attribute.
@@ -130,10 +153,12 @@ func (r *Region) compareTeams(ctx context.Context, node *Node, o Organization, w
 }
 
 // compareUsers checks the role and teams of an evenly spaced sample of users.
-func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, want teamMembers, userIDs []string) error {
-	for i := 0; i < len(userIDs); i += max(1, len(userIDs)/sampleSize) {
+func (r *Region) compareUsers(
+	ctx context.Context, node *Node, o Organization, want teamMembers, scimIDs []string, userIDs map[string]string,
+) error {
+	for i := 0; i < len(scimIDs); i += max(1, len(scimIDs)/sampleSize) {
 		var access api.UserAccess
-		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[i]+"/access", nil,
+		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[scimIDs[i]]+"/access", nil,
 			&access); err != nil {
 			return err
 		}
@@ -142,14 +167,14 @@ func (r *Region) compareUsers(ctx context.Context, node *Node, o Organization, w
 			got = append(got, team.ID)
 		}
 		for id, members := range want {
-			if members[userIDs[i]] {
+			if members[scimIDs[i]] {
 				wantTeams = append(wantTeams, id)
 			}
 		}
 		slices.Sort(got)
 		slices.Sort(wantTeams)
 		if access.Role != string(directory.RoleMember) || !slices.Equal(got, wantTeams) {
-			return fmt.Errorf("user %s has role %q and teams %s, want teams %s", userIDs[i], access.Role,
+			return fmt.Errorf("user %s has role %q and teams %s, want teams %s", scimIDs[i], access.Role,
 				strings.Join(got, " "), strings.Join(wantTeams, " "))
 		}
 	}

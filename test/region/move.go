@@ -18,12 +18,10 @@ func (r *Region) PrepareMove(ctx context.Context, o Organization, to *Region) er
 	if err := client.Do(ctx, http.MethodPut, path+"/move", destination, nil); err != nil {
 		return err
 	}
-	key, err := r.createKeyAsOwner(ctx, o, "organizations:write")
-	if err != nil {
-		return err
-	}
-	client.Token = key
-	return client.Do(ctx, http.MethodPost, path+"/move/consent", api.MoveConsent{Region: to.ID}, nil)
+	return r.withOwnersKey(ctx, o, "organizations:write", func(key string) error {
+		client.Token = key
+		return client.Do(ctx, http.MethodPost, path+"/move/consent", api.MoveConsent{Region: to.ID}, nil)
+	})
 }
 
 // MoveOrganization runs `domicile org move` once, using node n in each of the two clusters.

@@ -19,12 +19,12 @@ const (
 	ownerPassword = "owner"
 )
 
-// createKeyAsOwner signs in as an owner of the organization and creates an API key. It creates a temporary owner and
-// connection for this purpose, and removes them before returning.
-func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permission string) (key string, err error) {
+// withOwnersKey calls use with an API key that an owner of the organization has created. It creates a temporary owner and
+// connection for this purpose, and removes them before returning, which stops the key.
+func (r *Region) withOwnersKey(ctx context.Context, o Organization, permission string, use func(key string) error) (err error) {
 	provider, transport, err := r.startIdentityProvider()
 	if err != nil {
-		return "", err
+		return err
 	}
 	defer provider.Close()
 	node, path := r.Nodes[0], "/organizations/"+o.ID
@@ -33,18 +33,18 @@ func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permissio
 	var connection, user struct{ ID string }
 	fields := map[string]any{"issuer": provider.Issuer(), "client_id": "consent", "client_secret": ownerPassword}
 	if err := admin.Do(ctx, http.MethodPost, path+"/connections", fields, &connection); err != nil {
-		return "", err
+		return err
 	}
 	defer func() {
 		err = errors.Join(err, admin.Do(ctx, http.MethodDelete, path+"/connections/"+connection.ID, nil, nil))
 	}()
 	fields = map[string]any{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User"}, "userName": ownerEmail}
 	if err := scim.Do(ctx, http.MethodPost, "/Users", fields, &user); err != nil {
-		return "", err
+		return err
 	}
 	defer func() { err = errors.Join(err, scim.Do(ctx, http.MethodDelete, "/Users/"+user.ID, nil, nil)) }()
 	if err := admin.Do(ctx, http.MethodPut, path+"/users/"+user.ID+"/roles/owner", struct{}{}, nil); err != nil {
-		return "", err
+		return err
 	}
 	provider.SetClient(oidctest.Client{
 		ID: "consent", Secret: ownerPassword, RedirectURIs: []string{node.URL + "/signin-oidc/" + connection.ID},
@@ -52,9 +52,13 @@ func (r *Region) createKeyAsOwner(ctx context.Context, o Organization, permissio
 	browser := oidctest.NewBrowser(transport)
 	start := node.URL + "/login/initiate/" + connection.ID + "?iss=" + url.QueryEscape(provider.Issuer())
 	if _, _, err := browser.SignIn(ctx, start, ownerEmail, ownerPassword); err != nil {
-		return "", err
+		return err
 	}
-	return createKey(ctx, browser, admin.Base+path+"/keys", permission)
+	key, err := createKey(ctx, browser, admin.Base+path+"/keys", permission)
+	if err != nil {
+		return err
+	}
+	return use(key)
 }
 
 func createKey(ctx context.Context, browser *oidctest.Browser, address, permission string) (string, error) {
