@@ -176,7 +176,8 @@ func fetchAll[K, T any](keys []K, fetch func(K) (T, error)) []result[T] {
 }
 
 // askForMissingUsers does not ask again about an inactive user who is known to be absent, until that user is to be deleted. It also
-// asks about the accounts of open questions, and about linked accounts that no run manages yet, if their domain is this customer's.
+// asks about the accounts of open questions, and about linked accounts that no run manages yet, if they are this customer's.
+// The domain shows that, unless the account was the last one in it. Then only the list of deleted users does.
 func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 	addresses := sync.OnceValue(r.addresses)
 	domains := sync.OnceValue(func() map[string]bool {
@@ -185,6 +186,10 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			domains[directory.EmailDomain(address)] = true
 		}
 		return domains
+	})
+	deleted := sync.OnceValue(func() map[string]bool {
+		ids, _ := r.client.DeletedUsers(ctx, r.sync.Customer) // An incomplete list only lacks some proofs.
+		return ids
 	})
 	isAtRisk := make(map[string]bool) // The keys are the accounts to ask about. A doubt matters only for a managed user with access.
 	for user := range r.o.AllUsers() {
@@ -198,7 +203,7 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 			if user.IsActiveAtSource() || record.AbsentSince == 0 || isDeletionDue(user, record, addresses(), now) {
 				isAtRisk[id] = r.hasAccess(user)
 			}
-		case user.IsActiveAtSource() && domains()[directory.EmailDomain(user.Email())] && !isAtRisk[id]:
+		case user.IsActiveAtSource() && !isAtRisk[id] && (domains()[directory.EmailDomain(user.Email())] || deleted()[id]):
 			isAtRisk[id] = false
 		}
 	}
@@ -210,10 +215,6 @@ func (r reader) askForMissingUsers(ctx context.Context, now directory.Time) {
 		}
 	}
 	missing := slices.Sorted(maps.Keys(isAtRisk))
-	deleted := sync.OnceValue(func() map[string]bool {
-		ids, _ := r.client.DeletedUsers(ctx, r.sync.Customer) // An incomplete list only lacks some proofs.
-		return ids
-	})
 	for i, found := range fetchAll(missing, func(id string) (*google.User, error) { return r.client.User(ctx, id) }) {
 		switch id, isOwn := missing[i], found.err == nil && found.value.CustomerID == r.sync.Customer; {
 		case isOwn && found.value.ID == id:

@@ -86,6 +86,23 @@ func TestSync_deactivatesALinkedUserWhomGoogleDeletedBeforeTheTakeover(t *testin
 	w.wantOnlyReport()
 }
 
+// Google does not know another customer's account either, so only the list of deleted users tells the two apart.
+func TestSync_deactivatesALinkedUserWhoseAccountWasTheLastInItsDomain(t *testing.T) {
+	w := newWorkspace(t)
+	w.Start(true)
+	w.Customer.PutUser(googletest.User{ID: id("dee"), Email: "dee@labs.example"})
+	b := w.NewBrowser()
+	w.SignIn(b, "dee@labs.example")
+	w.change(remove, "dee")
+	w.failAt("users.list", omitting("dee"))
+	w.Sync()
+	w.WantSignedIn(b, true)
+	w.Customer.SetFault(nil)
+	w.Sync()
+	w.WantSignedIn(b, false)
+	w.wantState("inactive", "dee")
+}
+
 func TestSync_keepsAUserWhoChangesGroupsDuringTheRead(t *testing.T) {
 	w := newWorkspace(t, "ann", "bob")
 	w.putGroup("a", "ann")
