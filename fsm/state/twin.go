@@ -103,12 +103,20 @@ func (o *Organization) TwinsOf(provisioned *directory.User) []*directory.User {
 			users = append(users, user)
 		}
 	}
+	for user := range o.UsersByExternalID(provisioned.ExternalID) {
+		if o.hasLostAccount(user) {
+			users = append(users, user)
+		}
+	}
 	return distinctUsers(slices.DeleteFunc(users, func(user *directory.User) bool { return !o.mayBeTwins(user, provisioned) }))
 }
 
 // ProvisionedTwinsOf is the inverse of TwinsOf.
 func (o *Organization) ProvisionedTwinsOf(user *directory.User) []*directory.User {
 	users := o.usersWithSameAddress(user)
+	if o.hasLostAccount(user) {
+		users = slices.AppendSeq(users, o.UsersByExternalID(user.ExternalID))
+	}
 	for link := range o.LinksOf(user.ID) {
 		subjects := []string{link.Subject}
 		if hasComparableOtherID(link) {
@@ -157,6 +165,18 @@ func (o *Organization) usersWithSameAddress(user *directory.User) []*directory.U
 		return nil
 	}
 	return slices.DeleteFunc(slices.Collect(o.UsersByEmail(user.Email())), func(other *directory.User) bool { return other.Email() != user.Email() })
+}
+
+// hasLostAccount reports whether a just-in-time user has no link, so that only their externalId says for which account they were created.
+// A sign-in moves the link to the SCIM user with that externalId, and leaves this user their roles and API keys.
+func (o *Organization) hasLostAccount(user *directory.User) bool {
+	if user.Source != directory.SourceJIT || user.ExternalID == "" {
+		return false
+	}
+	for range o.LinksOf(user.ID) {
+		return false
+	}
+	return true
 }
 
 func (o *Organization) linksWithID(id string) (links []*directory.Link) {

@@ -103,3 +103,16 @@ func TestTwin_ownerAnswersInTheConsoleThatThePersonHasLeft(t *testing.T) {
 		t.Errorf("the twin is not deactivated, or questions remain: %+v", w.holds())
 	}
 }
+
+func TestTwin_stopsAfterASignInHasMovedTheAccount(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	twin, provisioned, account := w.addTwins()
+	w.want(provisioned, account)
+	if got := w.twins(); len(got) != 1 || got[0].ID != twin {
+		t.Errorf("the twins are %+v", got)
+	}
+	if w.deprovision(provisioned); w.user(twin).Active {
+		t.Error("the twin is active, and so are their API keys")
+	}
+}
