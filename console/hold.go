@@ -194,7 +194,7 @@ func (h holdView) DifferentPersonText() string {
 	case h.SplitsUser:
 		return "The former user is deleted. The new person gets a new user with the attributes from directory sync, and with the groups that grant no more than the default role. They get none of the former user’s manual roles, linked accounts or identity in your applications."
 	case h.IsAboutTwin():
-		return "The user has access, whatever your identity provider does with the other user. You are not asked about this pair again."
+		return "The second user is active, whatever your identity provider does with the other user. You cannot take this answer back."
 	case h.IsAboutBlock():
 		return "The new user becomes active. The other person stays blocked."
 	case h.IsAboutDuplicate():
@@ -244,6 +244,9 @@ func answerHold(req *Request, answer url.Values, done string, ask func(holdView,
 
 // describeEffects says what an answer or a new link would do. The hold is zero for a new link.
 func (req *Request) describeEffects(hold holdView, out *api.HoldAnswered) (effects []string) {
+	if hold.IsAboutTwin() {
+		return nil // The answer links no account, so the next sign-in may still be held.
+	}
 	add := func(text string, args ...any) { effects = append(effects, req.Language.Text(text, args...)) }
 	if out.Deleted != "" {
 		add("The user %s is deleted.", req.findUserName(hold, out.Deleted))
@@ -253,7 +256,7 @@ func (req *Request) describeEffects(hold holdView, out *api.HoldAnswered) (effec
 	}
 	if out.SignsIn {
 		add("The account signs in as %s from now on.", out.UserName)
-	} else if out.User != "" && !hold.IsAboutBlock() && !hold.IsAboutTwin() {
+	} else if out.User != "" && !hold.IsAboutBlock() {
 		add("The account belongs to %s, but cannot sign in while that user is inactive or has an address in another connection’s domain.",
 			out.UserName)
 	}

@@ -2,6 +2,7 @@ package identity_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
@@ -83,6 +84,10 @@ func TestTwin_ownerAnswersInTheConsoleAheadOfADeparture(t *testing.T) {
 	console.Want("/held-sign-ins?cause=twin", "One person with two users", "e77@acme.example")
 	console.Want(page, "User from directory sync", "and then delete the second user")
 	w.WantProblem(w.answerRequest(w.twins()[0], api.HoldAnswer{Answer: "same_person"}), http.StatusConflict, "answer")
+	prompt := console.FillIn(page, "different-person").Body
+	if regiontest.WantTexts(t, prompt, "You cannot take this answer back."); strings.Contains(prompt, "from now on") {
+		t.Error("the confirmation promises a sign-in, which the answer does not decide")
+	}
 	console.FillIn(page, "different-person", "sure", "true")
 	if w.deprovision(provisioned); !w.user(twin).Active || len(w.twins()) != 0 {
 		t.Error("the answer did not exempt the twin")
