@@ -2,6 +2,7 @@ package identity_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"domicile/fsm/directory"
@@ -83,6 +84,10 @@ func TestTwin_ownerAnswersInTheConsoleAheadOfADeparture(t *testing.T) {
 	console.Want("/held-sign-ins?cause=twin", "One person with two users", "e77@acme.example")
 	console.Want(page, "User from directory sync", "and then delete the second user")
 	w.WantProblem(w.answerRequest(w.twins()[0], api.HoldAnswer{Answer: "same_person"}), http.StatusConflict, "answer")
+	prompt := console.FillIn(page, "different-person").Body
+	if regiontest.WantTexts(t, prompt, "You cannot take this answer back."); strings.Contains(prompt, "from now on") {
+		t.Error("the confirmation promises a sign-in, which the answer does not decide")
+	}
 	console.FillIn(page, "different-person", "sure", "true")
 	if w.deprovision(provisioned); !w.user(twin).Active || len(w.twins()) != 0 {
 		t.Error("the answer did not exempt the twin")
@@ -101,5 +106,18 @@ func TestTwin_ownerAnswersInTheConsoleThatThePersonHasLeft(t *testing.T) {
 	console.FillIn(page, "same-person", "sure", "true")
 	if w.user(twin).IsActiveAtSource() || len(w.holds()) != 0 {
 		t.Errorf("the twin is not deactivated, or questions remain: %+v", w.holds())
+	}
+}
+
+func TestTwin_stopsAfterASignInHasMovedTheAccount(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, false)
+	twin, provisioned, account := w.addTwins()
+	w.want(provisioned, account)
+	if got := w.twins(); len(got) != 1 || got[0].ID != twin {
+		t.Errorf("the twins are %+v", got)
+	}
+	if w.deprovision(provisioned); w.user(twin).Active {
+		t.Error("the twin is active, and so are their API keys")
 	}
 }
