@@ -12,7 +12,7 @@ import (
 )
 
 // A twin of a SCIM user is an invited or just-in-time user with the same primary address in the organization's domains, or with a link
-// whose ID is the externalId. Twins are derived. Only a question about them, and the answer "different person", are stored.
+// whose ID is or was the externalId. Twins are derived. Only a question about them, and the answer "different person", are stored.
 
 var (
 	twins = declareTable(table[*directory.Twin]{

@@ -2,13 +2,15 @@ package api
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 )
 
 func TestEventHold_declaresEveryCauseOfAHold(t *testing.T) {
 	inEvent, _ := reflect.TypeFor[EventHold]().FieldByName("Cause")
 	inHold, _ := reflect.TypeFor[Hold]().FieldByName("Cause")
-	if got, want := inEvent.Tag.Get("is"), inHold.Tag.Get("is"); got != want {
+	// Nobody waits for an answer about a twin who still has access, so that cause has no event.
+	if got, want := inEvent.Tag.Get("is"), strings.Replace(inHold.Tag.Get("is"), "|twin|", "|", 1); got != want {
 		t.Errorf("an event's cause is %q, want %q", got, want)
 	}
 }

@@ -84,6 +84,7 @@ func (s *buggyServer) handler(node int) http.Handler {
 		"PATCH /scim/v2/o/Groups/{id}": s.withWriteBugs(s.toggleMembership),
 
 		"GET /api/v1/organizations/o/teams":             s.newListTeamsHandler(node),
+		"GET /api/v1/organizations/o/users":             func(*http.Request) (int, any) { return 200, struct{}{} },
 		"GET /api/v1/organizations/o/users/{id}/access": s.getAccess,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {

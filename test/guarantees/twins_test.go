@@ -37,8 +37,11 @@ func (o *organization) areTwins(seen *observation, user, provisioned object) (mu
 		return false, false
 	}
 	address, id := primaryEmail(user), provisioned.getString("external_id")
+	links := seen.filterResources("link", fieldIs("user", user.id()))
+	hasAccount := slices.ContainsFunc(links, func(link object) bool { return hasSubject(link, id) })
+	hadAccount := len(links) == 0 && user["source"] == "jit" && user["external_id"] == id
 	must = address == primaryEmail(provisioned) && slices.Contains(seen.organizationRecord().getStrings("domains"), domainOf(address)) ||
-		id != "" && len(seen.filterResources("link", fieldIs("user", user.id()), func(link object) bool { return hasSubject(link, id) })) > 0
+		id != "" && (hasAccount || hadAccount)
 	may = must || id != "" && slices.ContainsFunc(o.accounts[user.id()], func(a *knownAccount) bool { return slices.Contains(a.values(), id) })
 	isSure, wasSeparated := o.separatedTwins[twinPair{user.id(), provisioned.id()}]
 	wasDeclined := slices.ContainsFunc(o.differences, func(d *difference) bool {

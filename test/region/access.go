@@ -82,7 +82,7 @@ func (r *Region) loadExpectedTeams(ctx context.Context, o Organization) (teamMem
 	return teams, slices.Sorted(maps.Keys(active)), err
 }
 
-// loadUserIDs maps SCIM IDs to user IDs. They differ for a user who has returned.
+// loadUserIDs maps SCIM IDs to user IDs where they differ, as they do for a user who has returned.
 func (r *Region) loadUserIDs(ctx context.Context, o Organization) (map[string]string, error) {
 	ids := make(map[string]string)
 	for token := ""; ; {
@@ -92,7 +92,9 @@ func (r *Region) loadUserIDs(ctx context.Context, o Organization) (map[string]st
 			return nil, err
 		}
 		for _, user := range page.Users {
-			ids[cmp.Or(user.SCIMID, user.ID)] = user.ID
+			if user.SCIMID != "" {
+				ids[user.SCIMID] = user.ID
+			}
 		}
 		if token = page.NextPageToken; token == "" {
 			return ids, nil
@@ -158,8 +160,8 @@ func (r *Region) compareUsers(
 ) error {
 	for i := 0; i < len(scimIDs); i += max(1, len(scimIDs)/sampleSize) {
 		var access api.UserAccess
-		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+userIDs[scimIDs[i]]+"/access", nil,
-			&access); err != nil {
+		id := cmp.Or(userIDs[scimIDs[i]], scimIDs[i])
+		if err := r.CallAdmin(ctx, node, http.MethodGet, "/organizations/"+o.ID+"/users/"+id+"/access", nil, &access); err != nil {
 			return err
 		}
 		var got, wantTeams []string
