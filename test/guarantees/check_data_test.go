@@ -62,6 +62,9 @@ func (t *transition) checkErasure() {
 			if primaryEmail(user) == t.signIn.sent.address || user.id() == t.signIn.refusal.getString("user") {
 				values[user.id()] += t.signIn.sent.userName
 			}
+			if user.id() == t.signIn.refusal.getString("user") { // The person may have a second user, who is erased first.
+				values[user.id()] += t.signIn.person.marker.String()
+			}
 		}
 		// If a deleted user's address belongs to a new user, a refusal with that address outlasts the deleted user.
 		if users := t.before.filterUsers(emailIs(t.signIn.person.email())); len(users) > 1 {

@@ -239,6 +239,7 @@ func (t *transition) checkUsersOfRun(changed []factChange) {
 		switch {
 		case !isChanged:
 			t.checkKeptAccess(old, user)
+		case user != nil && user["source"] != "scim" && old["unconfirmed"] != user["unconfirmed"]: // checkTwins covers these.
 		case user == nil && old["invitation"] != nil && t.endsInvitationTo(old.getString("user_name")):
 		case user == nil:
 			id := t.after.findUser(old.id()).getString("external_id")

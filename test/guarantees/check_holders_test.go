@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -69,6 +70,10 @@ func (t *transition) checkInvitations() {
 	if t.deletedWithoutCopy {
 		clear(t.senders) // The backup may be older than a resending.
 	}
+	// A restore can remove an invited user together with the key that sent the invitation, in either order.
+	maps.DeleteFunc(t.senders, func(id string, sender actor) bool {
+		return sender.key != "" && t.after.findResource("key", sender.key) == nil && t.after.findResource("user", id) == nil
+	})
 	for _, user := range t.after.resources["user"] {
 		if user["invitation"] == nil {
 			delete(t.senders, user.id())

@@ -68,7 +68,8 @@ func (t *transition) recordHold() {
 	holds := t.listHolds(t.organization)
 	isOfAccount := func(hold object) bool {
 		account := hold.getObject("account")
-		return account["connection"] == attempt.sent.connection && hasSubject(account, attempt.sent.subject())
+		stopsSignIn := hold["cause"] != "duplicate"
+		return stopsSignIn && account["connection"] == attempt.sent.connection && hasSubject(account, attempt.sent.subject())
 	}
 	i := slices.IndexFunc(holds, isOfAccount)
 	// If the account now gets an unconfirmed user, an earlier hold of the account is about its earlier values.

@@ -211,7 +211,8 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 	}
 	switch c.kind {
 	case "session", "link": // Sessions and account links are deleted with their user or connection, and are never restored.
-		return c.after == "" || c.field == "user_name" // The name is checked as a field of the user.
+		wasShortened := c.field == "expires_at" && c.after < c.before  // The restore brought back a stricter policy.
+		return c.after == "" || wasShortened || c.field == "user_name" // The name is checked as a field of the user.
 	case "agent": // An agent is never restored or extended.
 		return c.after == "" || slices.Contains([]string{"user_name", "display_name", "max_expires_at"}, c.field)
 	case "deleted user": // If the restore created or undeleted a user, the undo deletes that user with a new deletion time.

@@ -127,14 +127,18 @@ func (t *transition) forgetTwinsSinceBackup() {
 // answerAboutTwin says truthfully whether a user is the person who has left.
 func (sc *stepContext) answerAboutTwin(hold object) {
 	id, intent := hold.id(), ownersWord{}
+	others := candidateIDs(hold) // They lack an erased leaver, whom the owner still knows.
 	for pair := range sc.stoppedTwins {
 		if pair.twin == id {
 			intent.answersTwins = append(intent.answersTwins, pair)
+			if sc.now.findUser(pair.provisioned) == nil {
+				others = append(others, pair.provisioned)
+			}
 		}
 	}
 	p := sc.personOf(sc.now.findUser(id))
 	answer := "same_person"
-	if !slices.ContainsFunc(candidateIDs(hold), func(leaver string) bool { return slices.Contains(sc.holders[leaver], p) }) {
+	if !slices.ContainsFunc(others, func(leaver string) bool { return slices.Contains(sc.holders[leaver], p) }) {
 		answer, intent.separatesTwins = "different_person", true
 		intent.answersTwins = slices.DeleteFunc(intent.answersTwins, func(pair twinPair) bool {
 			isAsked := slices.Contains(candidateIDs(hold), pair.provisioned) || sc.now.findUser(pair.provisioned) == nil
