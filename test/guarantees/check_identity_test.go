@@ -180,6 +180,8 @@ func (t *transition) isRefusalTrue() bool {
 		return (!isJustInTime && (!hasOwnUser || hasLeaver)) || t.wasDeclined(sent) || has(t.before.isBoundToOtherAccount(sent))
 	case "link_conflict":
 		return sent.issuer == directory.GoogleIssuer && t.wasDeclined(sent)
+	case "newcomer_reserved":
+		return slices.Contains(t.before.organizationRecord().getStrings("break_glass"), sent.address)
 	case "newcomer_no_email", "newcomer_email":
 		return sent.address == "" && !hasOwnUser
 	}

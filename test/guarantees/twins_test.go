@@ -136,9 +136,9 @@ func (sc *stepContext) answerAboutTwin(hold object) {
 			}
 		}
 	}
-	p := sc.personOf(sc.now.findUser(id))
+	usesTwin := func(p *person) bool { return slices.Contains(sc.holders[id], p) }
 	answer := "same_person"
-	if !slices.ContainsFunc(others, func(leaver string) bool { return slices.Contains(sc.holders[leaver], p) }) {
+	if !slices.ContainsFunc(others, func(leaver string) bool { return slices.ContainsFunc(sc.holders[leaver], usesTwin) }) {
 		answer, intent.separatesTwins = "different_person", true
 		intent.answersTwins = slices.DeleteFunc(intent.answersTwins, func(pair twinPair) bool {
 			isAsked := slices.Contains(candidateIDs(hold), pair.provisioned) || sc.now.findUser(pair.provisioned) == nil
