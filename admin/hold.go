@@ -202,7 +202,7 @@ func (s *Service) toAPIHold(view *state.View, o *state.Organization, q question)
 			Name: q.user.DisplayName,
 		}
 		if q.cause.IsAboutTwin() {
-			out.Account.Subject = findTwinsAccount(o, q)
+			out.Account.Subject, out.TwinRole = findTwinsAccount(o, q), string(s.accessIfActive(o, q.user).Role)
 		}
 	} else {
 		a := &q.hold.HeldAccount

@@ -37,6 +37,7 @@ type Hold struct {
 	Expires   *time.Time `json:"expires_at" doc:"When the question ends without an answer, which grants nothing. Null for a question about a user."`
 
 	Account     HeldAccount     `json:"account" doc:"What the identity provider says now."`
+	TwinRole    string          `json:"twin_role,omitempty" label:"twin's role" doc:"For twin and twin_of_leaver, the highest built-in role that the twin has while they are active."`
 	Candidates  []HoldCandidate `json:"candidates" doc:"The users whose account it may be. For changed_external_id, the user as they were at their deactivation. For blocked_person, the blocked users. For twin and twin_of_leaver, the SCIM users. Erased users are left out, so the list can be empty."`
 	CreatesUser bool            `json:"creates_user" doc:"Whether the answer different_person creates a user. For google_account, the next run does, if the account is active and selected."`
 	SplitsUser  bool            `json:"splits_user" doc:"Whether the answer different_person deletes the candidate, and gives the new user the candidate's SCIM ID and attributes, and the groups that grant no more than the default role."`

@@ -109,6 +109,17 @@ func TestTwin_ownerAnswersInTheConsoleThatThePersonHasLeft(t *testing.T) {
 	}
 }
 
+func TestTwin_questionShowsTheRoleThatAnAnswerBringsBack(t *testing.T) {
+	t.Parallel()
+	w := newWorkforce(t, true)
+	twin, provisioned, _ := w.addTwins()
+	w.makeOwner(twin)
+	if w.deprovision(provisioned); w.user(twin).Active || w.holds()[0].TwinRole != "owner" {
+		t.Errorf("the twin is active, or the questions are %+v", w.holds())
+	}
+	regiontest.OpenSAMLConsole(w.SAMLOrg).Want("/held-sign-ins/"+twin, "Owner")
+}
+
 func TestTwin_stopsAfterASignInHasMovedTheAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorkforce(t, false)
