@@ -148,7 +148,7 @@ func mirrorFromView(v *state.View) *mirror {
 		}
 		for user := range o.AllUsers() {
 			access := o.DeriveAccess(user, 0) // expired grants still apply until the ledger removes them
-			if absence, _ := o.Absence(user.ID); v.Level() >= levels.V0_43 && user.Is(directory.Unconfirmed) && absence.Blocked == nil {
+			if absence, _ := o.Absence(user.ID); v.Level() >= levels.V0_43 && o.HasAskedAbsence(user.ID) && absence.Blocked == nil {
 				user = new(*user)
 				user.UserName = absence.Former.UserName
 			}
