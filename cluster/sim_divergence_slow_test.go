@@ -303,9 +303,10 @@ func TestDivergence_nodesKeepServingDuringStateMismatch(t *testing.T) {
 		w.forkState(third, 2)
 		w.awaitDivergence(30*time.Second, directory.DivergenceMismatched, third)
 
-		if err := leader.node().KeepDataOf(context.Background(), kept.name, "operator"); err != nil {
-			w.t.Fatal(err)
-		}
+		// Another node may still be calculating its checksum for the same comparison.
+		w.waitUntil("the operator's choice is accepted", 10*time.Second, func() bool {
+			return leader.node().KeepDataOf(context.Background(), kept.name, "operator") == nil
+		})
 		w.awaitDivergence(2*time.Second, directory.DivergenceExcluded, leader, third)
 		w.mustServe(time.Second, kept)
 		// Replaying the log would not reproduce the state that was kept, so the replacement nodes need the snapshot.

@@ -323,14 +323,15 @@ func testMirrorHandlesOrganizationMove(f *mirrorFixture) {
 	f.runMirrorOnceWithoutSnapshot()
 	f.assertRows(countAcmeRows, "0")
 	f.withCluster(eu).runMirrorOnce("--schema", "eu")
-	f.assertRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o", "customer-7 ada@acme.example; customer-7 olga@acme.example")
+	f.assertRows("SELECT o.reference_id, email FROM eu.people, eu.organizations o ORDER BY email",
+		"customer-7 ada@acme.example; customer-7 olga@acme.example")
 
 	f.assertMirrorError("has moved to https://eu.example.com", "--of", "acme", "--schema", "acme")
 	f.assertRows("SELECT count(*) FROM acme.people", "0")
 	f.withCluster(eu).assertMirrorError("already mirrors organization", "--of", "acme", "--schema", "acme")
 	f.mustQuery("DELETE FROM acme.mirror")
 	f.withCluster(eu).runMirrorOnce("--of", "acme", "--schema", "acme")
-	f.assertRows("SELECT email FROM acme.people", "ada@acme.example; olga@acme.example")
+	f.assertRows("SELECT email FROM acme.people ORDER BY email", "ada@acme.example; olga@acme.example")
 }
 
 func testMirrorErrors(f *mirrorFixture) {
