@@ -36,9 +36,11 @@ func divergeOneNode(t *testing.T) []timeline {
 	// The excluded node is still scraped. It must not hide that the region then loses its leader.
 	check(t, r.Nodes[0].Kill())
 	leaderless := r.scrapeWhen(sumIs(ready, 0), sumIs(hasLeader, 0))
-	return []timeline{
-		{healthy.lasting(longEnough), diverged.lasting(1, page), leaderless.lasting(2, page, noLeader, notReady)},
+	pages := []string{page, noLeader, notReady}
+	if sumIs(disputed, 1)(leaderless) == nil { // The survivor noticed the difference late, and now has no voter to ask.
+		pages = append(pages, "DomicileDataDisputed")
 	}
+	return []timeline{{healthy.lasting(longEnough), diverged.lasting(1, page), leaderless.lasting(2, pages...)}}
 }
 
 // startDiskImage rolls one node back, so that the region elects a leader without a write that another node committed.
