@@ -160,7 +160,7 @@ func (t *transition) isRefusalTrue() bool {
 	// A leaver's name alone must not lock out the person whom an active user is known to be.
 	hasOwnUser := has(func(user object) bool {
 		isReachable := isActiveAtSource(user) && (!isForeign(user) || t.before.isLinkedAt(user, sent.connection))
-		return isReachable && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
+		return isReachable && !user.getBool("blocked") && t.belongsTo(t.signIn.person)(user) && t.isRecognizedBy(sent)(user)
 	})
 	hasOwnUser = hasOwnUser && !t.hasOnlySharedID(sent)
 	hasLeaver := has(func(user object) bool { return isRemoved(user) && (!hasOwnUser || t.mayBeLinkedTo(user, sent)) })
