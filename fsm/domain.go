@@ -128,6 +128,9 @@ func deleteDomain(tx *txn, o *state.Organization, d *command.DeleteDomain) (comm
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "",
 			"the organization has not claimed the domain %q", d.Name)
 	}
+	if refusal := checkVersion(d.ExpectVersion, domain.Version); refusal != nil {
+		return command.Result{}, refusal
+	}
 	state.Domains.Delete(o, domain)
 	changed := ""
 	if domain.State == directory.DomainVerified {

@@ -139,3 +139,11 @@ func TestDomains_belongToOneOrganization(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestDeleteDomain_keepsAClaimThatWasVerifiedSinceItWasRead(t *testing.T) {
+	l := newLedgerAtMaxLevel(t)
+	read := l.mustApply("acme", &command.PutDomain{Name: "new.example", Challenge: "challenge"})
+	verified := l.mustApply("acme", &command.CheckDomain{Name: "new.example", Challenge: "challenge", Found: true})
+	l.mustReject("acme", &command.DeleteDomain{Name: "new.example", ExpectVersion: read.Version}, directory.KindStale)
+	l.mustApply("acme", &command.DeleteDomain{Name: "new.example", ExpectVersion: verified.Version})
+}

@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/ledger"
 )
 
 // The holder of a setup link may not remove domains, but must be able to correct a typing mistake. So a caller may withdraw a
@@ -32,18 +33,27 @@ func canWithdrawClaim(call api.Call, o *state.Organization, name string) bool {
 	return true
 }
 
+// withdrawClaim deletes a claim if the caller may withdraw it, and reports whether it did. The expected version keeps a domain that
+// was verified in the meantime.
+func (s *Service) withdrawClaim(ctx context.Context, call api.Call, name string) (withdrawn bool, err error) {
+	err = ledger.RetryIfStale(func() error {
+		o, err := s.Organization(ctx, call)
+		if withdrawn = err == nil && canWithdrawClaim(call, o, name); withdrawn {
+			claim, _ := o.Domain(name)
+			_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: name, ExpectVersion: claim.Version})
+		}
+		return err
+	})
+	return withdrawn, err
+}
+
 // withdrawMistypedClaim deletes the claim that a new one replaces.
 func (s *Service) withdrawMistypedClaim(ctx context.Context, call api.Call, name string) error {
-	o, err := s.Organization(ctx, call)
-	if err != nil {
+	if withdrawn, err := s.withdrawClaim(ctx, call, name); withdrawn || err != nil {
 		return err
 	}
-	if !canWithdrawClaim(call, o, name) {
-		return directory.Errorf(directory.KindConflict, "replaces",
-			"you can correct only an unverified domain that you have added, and that no connection or request lists")
-	}
-	_, err = s.Propose(ctx, call, &command.DeleteDomain{Name: name})
-	return err
+	return directory.Errorf(directory.KindConflict, "replaces",
+		"you can correct only an unverified domain that you have added, and that no connection or request lists")
 }
 
 // withdrawDroppedClaims deletes a setup link's claims to those of a request's earlier domains that it no longer lists. Other
@@ -52,15 +62,8 @@ func (s *Service) withdrawDroppedClaims(ctx context.Context, call api.Call, earl
 	if !call.ViaSetupLink {
 		return nil
 	}
-	o, err := s.Organization(ctx, call)
-	if err != nil {
-		return err
-	}
 	for _, name := range earlier {
-		if !canWithdrawClaim(call, o, name) {
-			continue
-		}
-		if _, err := s.Propose(ctx, call, &command.DeleteDomain{Name: name}); err != nil {
+		if _, err := s.withdrawClaim(ctx, call, name); err != nil {
 			return err
 		}
 	}

@@ -167,6 +167,6 @@ func Domain(f wire.Fields, domain *directory.Domain) {
 	wire.Uint(f, &domain.Version)
 	f.Later(levels.V0_43, func(f wire.Fields) {
 		wire.Text(f, &domain.Parent)
-		f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &domain.ClaimedBy) })
+		wire.Text(f, &domain.ClaimedBy)
 	})
 }

@@ -9,10 +9,22 @@ import (
 	"domicile/test/tier"
 )
 
-// domainSteps lists the steps that add subdomains and move users between domains.
+// domainSteps lists the steps that add subdomains, correct claims and move users between domains.
 var domainSteps = []stepKind{
 	{2, (*stepContext).changeSubdomains},
 	{2, (*stepContext).changeDomain},
+	{1, (*stepContext).correctClaim},
+}
+
+// correctClaim replaces a mistyped claim, or tries to replace a domain that users sign in with.
+func (sc *stepContext) correctClaim() {
+	mistyped, corrected := sc.slug+"-typo.example", sc.slug+"-fixed.example"
+	before := sc.now.organizationRecord().getStrings("domains")
+	sc.newSubstep().runOperation(do.ClaimDomain.Spec, object{"name": mistyped})
+	sc.runOperation(do.ClaimDomain.Spec, object{"name": corrected, "replaces": pick(sc, mistyped, sc.domains()[0])})
+	if after := sc.now.organizationRecord().getStrings("domains"); !slices.Equal(before, after) {
+		sc.fail(availability, "correcting a claim changed the verified domains", "%v, then %v", before, after)
+	}
 }
 
 // changeSubdomains uses a parent in which nobody has an address, so that its removal leaves the rest of the model alone.
