@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"maps"
 	"net/url"
 	"slices"
@@ -25,16 +24,13 @@ var applicationKinds = []applicationKind{
 
 // applyApplicationKind returns a copy of the form with the settings of the kind that it names.
 func applyApplicationKind(form url.Values) (url.Values, error) {
-	id := cmp.Or(form.Get("kind"), applicationKinds[0].ID)
-	i := slices.IndexFunc(applicationKinds, func(kind applicationKind) bool { return kind.ID == id })
+	i := slices.IndexFunc(applicationKinds, func(kind applicationKind) bool { return kind.ID == form.Get("kind") })
 	if i < 0 {
 		return nil, directory.Errorf(directory.KindInvalid, "kind", "choose the kind of application")
 	}
 	form = maps.Clone(form)
 	for _, field := range applicationKinds[i].switchesOn {
-		if !form.Has(field) { // During an upgrade, the form may come from a node that offers the setting instead of a kind.
-			form.Set(field, "true")
-		}
+		form.Set(field, "true")
 	}
 	if !form.Has("agent_grants") { // A browser also sends the field while it is hidden.
 		form.Del("client_documents")

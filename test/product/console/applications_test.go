@@ -42,13 +42,13 @@ func TestNewApplication_kindSelectsFirstSettings(t *testing.T) {
 	}
 }
 
-func TestNewApplication_keepsTheChoicesInAFormOfV042(t *testing.T) {
+func TestNewApplication_needsAKind(t *testing.T) {
 	t.Parallel()
 	env := regiontest.NewAdminEnv(t)
-	env.PostFormWithLinkCookie("/region/applications", env.SignInAsOperator(),
+	got := env.PostFormWithLinkCookie("/region/applications", env.SignInAsOperator(),
 		"do=create&name=Shop&redirect_uris=https://app.example/callback&refresh_tokens=false")
-	if all := listApplications(env); len(all) != 1 || all[0].RefreshTokens {
-		t.Errorf("the applications are %+v, want one without refresh tokens", all)
+	if all := listApplications(env); got.Status != http.StatusBadRequest || len(all) != 0 {
+		t.Errorf("status %d and the applications %+v, want 400 and none", got.Status, all)
 	}
 }
 
@@ -72,7 +72,7 @@ func TestApplicationForms_reportAllErrorsAtOnce(t *testing.T) {
 		t.Fatalf("a rejected form created %+v", all)
 	}
 
-	env.PostFormWithLinkCookie("/region/applications", operator, "do=create", "name=Shop", "redirect_uris=https://shop.example/")
+	env.PostFormWithLinkCookie("/region/applications", operator, "do=create", "kind=web", "name=Shop", "redirect_uris=https://shop.example/")
 	path := "/region/applications/" + listApplications(env)[0].ID
 	wantErrors(path, 6, "do=save", "name=", "redirect_uris=http://a.example/%0Ahttp://b.example/", "initiate_login_uri=not+a+URI",
 		"organizations=nobody", "identity_assertions=true")

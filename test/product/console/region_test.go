@@ -109,17 +109,17 @@ func TestRegionForms_saveOnlyValidInput(t *testing.T) {
 			`value="Other"`,
 		},
 		{
-			"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=https%3A%2F%2Fshop.example%2F"},
+			"/region/applications", []string{"do=create", "kind=web", "name=Shop", "redirect_uris=https%3A%2F%2Fshop.example%2F"},
 			http.StatusOK, "shown only once",
 		},
 		{
-			"/region/applications", []string{"do=create", "name=Shop", "redirect_uris=ftp%3A%2F%2Fshop.example%2F"},
+			"/region/applications", []string{"do=create", "kind=web", "name=Shop", "redirect_uris=ftp%3A%2F%2Fshop.example%2F"},
 			http.StatusBadRequest, `role="alert"`,
 		},
 		{
 			"/region/applications",
 			[]string{
-				"do=create", "name=App", "redirect_uris=https%3A%2F%2Fapp.example%2F", "public=true", "pkce_optional=true",
+				"do=create", "kind=single-page", "name=App", "redirect_uris=https%3A%2F%2Fapp.example%2F", "pkce_optional=true",
 			},
 			http.StatusBadRequest, "only for an application that has a client secret",
 		},
