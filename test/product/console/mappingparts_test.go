@@ -68,4 +68,7 @@ func TestMappingPages_applyModeAndMappingsTogether(t *testing.T) {
 	if got := readMappings(f); got.Mode != "manual" || len(got.Manual.Teams) != 1 || len(got.Manual.Roles) != 1 {
 		t.Errorf("the mappings are %+v", got)
 	}
+	// A link would leave the page without the draft.
+	regiontest.WantMainText(t, f.OpenPage("/rules"), "Previous versions")
+	regiontest.WantMainText(t, submit(f.OpenPage("/rules/settings"), "edit", "/rules", "mode", "auto"), "!Previous versions")
 }
