@@ -5,10 +5,10 @@ import (
 	"domicile/fsm/state"
 )
 
-// accountAnswers has the addresses of the accounts that owners have refused or declined, while those answers stand.
+// accountAnswers has the addresses of the accounts that owners have refused or declined, until an owner takes that back.
 type accountAnswers struct {
 	refused map[string]string // by the account's ID
-	// The audit entry of a declined account has the ID of the question, which has ended. So only its time leads to the answer.
+	// The audit entry of a declined account has the ID of a hold that no longer exists, so the account is found by its time.
 	declined map[directory.Time][]string
 }
 

@@ -75,7 +75,7 @@ func (req *Request) describeAuditRow(
 	return fillSentence(req.Language.Text(format), values), details
 }
 
-// namedAccountEvents holds the sentences for an answer about an account whose address is known.
+// namedAccountEvents holds the sentences for a refused or declined account whose address is known.
 var namedAccountEvents = map[string]string{
 	"account.declined": "{actor} answered that the held account {subject} belongs to a different person",
 	"account.refused":  "{actor} refused the held account {subject}",

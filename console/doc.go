@@ -22,7 +22,7 @@
 //   - A button is removed if the caller may not run the operation of its Button. A form that loses all its buttons becomes read-only.
 //
 // An action that asks for confirmation must change nothing until its form has the field "sure". Button.Submit relies on that to ask
-// the question a second time, and to compare the answer with what the user saw.
+// the question a second time, and to compare it with the one that the user saw.
 //
 // A form with a variable number of rows, such as the group mappings form, has the data-rows attribute. Its page must
 // compare and redisplay the values itself.

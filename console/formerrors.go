@@ -2,7 +2,6 @@ package console
 
 import (
 	"errors"
-	"maps"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -17,18 +16,16 @@ func withAllErrors(action Action) Action {
 		if len(rejected) == 0 {
 			return result, err
 		}
-		preview, previewErr := req.Console.NewPreview(req)
+		trial, _, previewErr := req.onCopy()
 		if previewErr != nil {
 			return result, err
 		}
-		trial := *req
-		trial.Console, trial.Form, trial.Warn = preview.Service, maps.Clone(req.Form), nil
 		isReported := make(map[string]bool)
 		for _, e := range rejected {
 			isReported[formField(e)] = true
 			trial.Form.Set(formField(e), "")
 		}
-		_, trialErr := action(&trial)
+		_, trialErr := action(trial)
 		errs := []error{err}
 		for _, e := range listInvalidFields(trialErr) {
 			if !isReported[formField(e)] {

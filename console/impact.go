@@ -85,14 +85,12 @@ type impactCounter func(*Request, *admin.Preview) *impact
 // before the user is asked. Any action may take the owner role away, so the result always names the keys that stop. It also
 // warns callers who would end their own access. The action must use only the request that it is given.
 func previewImpact(req *Request, action Action, count impactCounter) (*impact, error) {
-	preview, err := req.Console.NewPreview(req)
+	confirmed, preview, err := req.onCopy()
 	if err != nil {
 		return nil, err
 	}
-	confirmed := *req
-	confirmed.Console, confirmed.Form, confirmed.Warn = preview.Service, maps.Clone(req.Form), nil
 	confirmed.Form.Set("sure", "true")
-	if _, err := action(&confirmed); err != nil {
+	if _, err := action(confirmed); err != nil {
 		return nil, err
 	}
 	counted := count(req, preview)
@@ -105,6 +103,17 @@ func previewImpact(req *Request, action Action, count impactCounter) (*impact, e
 		counted.Sentences = append(counted.Sentences, req.Language.Text("This is your own account. You will be signed out, and cannot undo this yourself."))
 	}
 	return counted, nil
+}
+
+// onCopy returns the same request, with a form of its own, for a copy of the ledger.
+func (req *Request) onCopy() (*Request, *admin.Preview, error) {
+	preview, err := req.Console.NewPreview(req)
+	if err != nil {
+		return nil, nil, err
+	}
+	copied := *req
+	copied.Console, copied.Form, copied.Warn = preview.Service, maps.Clone(req.Form), nil
+	return &copied, preview, nil
 }
 
 // withStoppedKeys adds only the keys that stop to the confirmation of an action, if there are any.

@@ -225,17 +225,15 @@ func cancelReplacement(req *Request) (Result, error) {
 		return Result{}, directory.Errorf(directory.KindConflict, "", "sign-in has already been switched to the new identity provider")
 	}
 	prompt := confirmPrompt{
-		Title: "Cancel the replacement?", Button: "Cancel the replacement", Action: "cancel",
-		Text: "Your users keep signing in through the current identity provider.",
+		Title: "Cancel the replacement?", Button: "Cancel the replacement",
+		Text: "Your users keep signing in through the current identity provider.", Basis: []string{"no request"},
 	}
-	var version string // Versions are unique in the region, so this also identifies the request.
 	if r.Pending != nil {
-		version = strconv.FormatUint(r.Pending.Version, 10)
 		prompt.Effects = []string{req.Language.Text("The request for %s is deleted.", r.Pending.Name)}
-		prompt.Hidden = []Value{{"version", version}}
+		prompt.Basis = []string{r.Pending.ID, strconv.FormatUint(r.Pending.Version, 10)}
 	}
-	if !req.Form.Has("sure") || req.Form.Get("version") != version {
-		return Result{File: "question", Data: prompt}, nil
+	if !req.Form.Has("sure") {
+		return req.askToConfirm(prompt), nil
 	}
 	if r.Pending != nil {
 		if _, err := runOp(req, api.Do.DeleteConnectionRequest, api.None{}, r.Pending.ID); err != nil {

@@ -88,8 +88,8 @@ func (srv *server) newLoginPageWithReturnTo(c *gin.Context, notice, returnTo str
 // it does not reveal who has a user.
 func (srv *server) newLoginPageWithoutSSO(c *gin.Context, request oidc.StartRequest) ui.SignIn {
 	page := srv.newLoginPageWithReturnTo(c, noticeUnknownAddress, request.ReturnTo)
-	if srv.Local != nil {
-		page.BreakGlassURL = breakGlassSignIn.path + buildSafeQuery(url.Values{"return_to": {page.ReturnTo}})
+	if srv.Local != nil { // breakGlassURL would add the organization's brand, and so reveal that the address belongs to one.
+		page.BreakGlassURL = appendReturnTo(breakGlassSignIn.path, page.ReturnTo)
 	}
 	switch {
 	case request.OrganizationSlug != "":

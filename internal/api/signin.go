@@ -61,7 +61,7 @@ type SignInLog struct {
 type SignInQuery struct {
 	Outcome   string `json:"outcome" is:"enum=signed_in|refused" flag:"outcome" usage:"only entries with this outcome: signed_in or refused" doc:"Only return entries with this outcome."`
 	User      string `json:"user" is:"text=name" flag:"user" usage:"only entries about this user (ID, or part of a name or email address)" doc:"Only return entries about this user. Accepts an ID, a user name, the root user's email address, or a break-glass address. If there is no exact match, partial matches on names and email addresses are used."`
-	Reference string `json:"reference" is:"text=word" flag:"reference" usage:"only the refused or held sign-ins with this reference, as shown on the error page" doc:"Only return the entries with this reference. The reference that the page of a held sign-in shows finds that account's held attempts, also after the answer. The response does not contain it."`
+	Reference string `json:"reference" is:"text=word" flag:"reference" usage:"only the refused or held sign-ins with this reference, as shown on the error page" doc:"Only return the entries with this reference. The reference of a held sign-in finds all held attempts of that account, even after an owner has resolved the hold. The response does not contain it."`
 	Period
 	Paging
 }
