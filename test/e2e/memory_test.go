@@ -91,7 +91,7 @@ func newLimitedCgroups(t *testing.T, count, limit int) (dirs []string) {
 	require := func(err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatalf("cannot limit memory in a child of the test's own cgroup; see make memory-check in CONTRIBUTING.md: %v", err)
+			t.Fatalf("cannot limit memory in a child of the test's own cgroup; see make memory-check in test/README.md: %v", err)
 		}
 	}
 	write := func(dir, file, value string) error { return os.WriteFile(filepath.Join(dir, file), []byte(value), 0) }

@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/state/statetest"
 )
 
-// Names of the guarantees, as used in ARCHITECTURE.md.
+// Names of the guarantees, as used in the tables of invariants.
 const (
 	rightPerson      = "right person"
 	noLockOut        = "no lock-out"
