@@ -30,6 +30,8 @@ const (
 		"error response is a %s.\n[API endpoints](../endpoints.md) lists the operations of all resources."
 	sharedIntroduction = "These objects of the [administration API](../api.md) belong to no single resource. " +
 		"[API endpoints](../endpoints.md#objects) lists all objects."
+	permissionsIntroduction = "Each operation names the permission that it requires. These resources have such operations. " +
+		"[Some permissions](api.md#api-keys)\nhave rules of their own, or add to what another permission allows."
 	objectsIntroduction = "A time is a string in RFC 3339 format. **Required** applies to requests, except for partial updates. " +
 		"A response may omit a field that is empty."
 
@@ -231,6 +233,8 @@ func (e *endpoints) formatIndex(t *testing.T) string {
 	}
 	listObjects(sharedTitle, sharedPage)
 	page.AddTable(resourceRows, "resource", "`domicile` commands")
+	page.Add("## Permissions", permissionsIntroduction)
+	page.AddTable(e.permissionRows(chapters), "permission", "resources")
 	for _, chapter := range chapters {
 		page.Add("## " + resources[chapter].title)
 		addOperationsTable(page, "endpoints/"+resources[chapter].page, e.routes[chapter])
@@ -238,6 +242,23 @@ func (e *endpoints) formatIndex(t *testing.T) string {
 	page.Add("## Objects")
 	page.AddTable(objectRows, "page", "objects")
 	return page.String()
+}
+
+// permissionRows returns a row for each permission, without its level, with links to the chapters whose operations require it.
+func (e *endpoints) permissionRows(chapters []string) (rows [][]string) {
+	links := make(map[string][]string)
+	for _, chapter := range chapters {
+		link := "[" + resources[chapter].title + "](endpoints/" + resources[chapter].page + ")"
+		for _, r := range e.routes[chapter] {
+			if name, _, _ := strings.Cut(r.Scope, ":"); name != "" && !slices.Contains(links[name], link) {
+				links[name] = append(links[name], link)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(links)) {
+		rows = append(rows, []string{manual.Code(name), strings.Join(links[name], " · ")})
+	}
+	return rows
 }
 
 func (r resource) formatCommands() string {
