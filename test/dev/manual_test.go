@@ -67,13 +67,29 @@ var everydayQueries = map[string]string{
 
 func TestBrowser_findsGuidesByEverydayWords(t *testing.T) {
 	t.Parallel()
-	browser, root := newBrowser(t), homeURL(devEnv.Regions[0])+"/guides/"
-	for query, guide := range everydayQueries {
+	checkSearch(t, homeURL(devEnv.Regions[0])+"/guides/", everydayQueries)
+}
+
+func TestBrowser_findsPagesForDevelopersAndOperators(t *testing.T) {
+	t.Parallel()
+	checkSearch(t, devEnv.Manual, map[string]string{
+		"How do I set up a staging environment?": "operate/staging.html",
+		"staging":                                "operate/staging.html",
+		"production checklist":                   "operate/production.html",
+		"checklist for developers":               "apps/production.html",
+	})
+}
+
+// checkSearch checks that each query has its page among the first three results of the site at root.
+func checkSearch(t *testing.T, root string, pages map[string]string) {
+	t.Helper()
+	browser := newBrowser(t)
+	for query, page := range pages {
 		runStep(t, browser, "search", chromedp.Navigate(root+"search.html?q="+url.QueryEscape(query)))
 		found, err := chromedp.Run(browser, chromedp.Evaluate[[]string](
 			`[...document.querySelectorAll("#results a")].slice(0, 3).map(link => link.getAttribute("href"))`))
-		if err != nil || !slices.ContainsFunc(found, func(link string) bool { return strings.HasPrefix(link, guide) }) {
-			t.Errorf("%q finds %v, want %s (%v)", query, found, guide, err)
+		if err != nil || !slices.ContainsFunc(found, func(link string) bool { return strings.HasPrefix(link, page) }) {
+			t.Errorf("%q finds %v, want %s (%v)", query, found, page, err)
 		}
 	}
 }
