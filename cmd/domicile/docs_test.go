@@ -60,7 +60,7 @@ func TestDocs_dialectsAreSupported(t *testing.T) {
 	for path, text := range readManual(t) {
 		named := inText.FindAllStringSubmatch(text, -1)
 		for line := range strings.Lines(text) {
-			if !strings.HasSuffix(path, "reference/providers.md") || !strings.HasPrefix(line, "| [") || !strings.Contains(line, "/idp/") {
+			if !strings.HasSuffix(path, "start/demo.md") || !strings.HasPrefix(line, "| [") || !strings.Contains(line, "/idp/") {
 				continue // not a row of the table of guides
 			}
 			cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")

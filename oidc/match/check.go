@@ -16,7 +16,7 @@ import (
 // Suspicion is the reason why a link looks wrong.
 type Suspicion string
 
-// Values of Suspicion. They appear in the API, and docs/reference/linking.md explains each.
+// Values of Suspicion. They appear in the API, each with a sentence that explains it.
 const (
 	OtherUsersID      Suspicion = "other_users_id"
 	OtherUsersName    Suspicion = "other_users_name"
