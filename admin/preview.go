@@ -13,7 +13,7 @@ import (
 )
 
 // Preview runs operations on a temporary copy of the ledger, and counts who has lost access through them (invariant 20). Counting
-// visits every user of an organization or every organization of the region, so it is for confirmations, not for ordinary pages.
+// may visit every user of an organization or every organization of the region, so it is for confirmations, not for ordinary pages.
 type Preview struct {
 	// Service checks permissions as usual. Use it only for operations that have no effect outside the ledger.
 	Service *Service

@@ -14,8 +14,8 @@ import (
 // minPreparedUsers is the number of users from which a change of the group mappings is prepared.
 const minPreparedUsers = 1000
 
-// mappingEffects holds what follows from a change of the group mappings. Finding it takes most of the command's time, because every
-// user's access is derived before and after the change.
+// mappingEffects holds what follows from a change of the group mappings. Finding it takes most of the command's time, because the
+// access of every affected user is derived before and after the change.
 type mappingEffects struct {
 	source *state.Organization // the organization before the change
 	level  uint64
@@ -41,7 +41,7 @@ func prepareMappingChange(tx *txn, payload command.Payload) any {
 	p.Convert = nil
 	source, ok := tx.state.Organization(tx.organizationID)
 	// Before v0.42, the cause of one user's loss can depend on another's grant. A leader of v0.42 may still have such a level.
-	if !ok || tx.state.Level() < levels.V0_42 || len(p.MoveTeams) > 0 { // Moving a team needs every user's access for the feed.
+	if !ok || tx.state.Level() < levels.V0_42 || len(p.MoveTeams) > 0 { // A move needs its members' access for the feed.
 		return nil
 	}
 	o, _ := tx.writableOrganization()
@@ -68,7 +68,11 @@ func (tx *txn) replaceMappings(o *state.Organization, p *command.PutAccess, next
 		if tx.state.Level() >= levels.V0_19 {
 			o.SaveFormerGroupTeamsForFeed()
 		}
-		o.PutAccess(next)
+		if tx.state.Level() >= levels.V0_43 {
+			o.PutAccessForAffected(next, p.MoveTeams)
+		} else {
+			o.PutAccess(next)
+		}
 		tx.dropUnmappedTeamRecords(o, previous)
 		return
 	}

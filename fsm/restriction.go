@@ -126,17 +126,7 @@ func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Re
 
 // isLastOwner reports whether a user is the only active owner of an organization without a root user.
 func (tx *txn) isLastOwner(o *state.Organization, user *directory.User) bool {
-	isOwner := func(u *directory.User) bool { return o.DeriveAccess(u, tx.now).Role == directory.RoleOwner }
-	if o.Record().RootEmail != "" || !isOwner(user) {
-		return false
-	}
-	for other := range o.AllUsers() {
-		_, isInvited := o.Invitation(other.ID)
-		if other.ID != user.ID && other.Source != directory.SourceRoot && !isInvited && isOwner(other) {
-			return false
-		}
-	}
-	return true
+	return o.Record().RootEmail == "" && o.DeriveAccess(user, tx.now).Role == directory.RoleOwner && !o.HasActiveOwner(user.ID, tx.now)
 }
 
 func confirmUser(tx *txn, o *state.Organization, c *command.ConfirmUser) (command.Result, *directory.Error) {

@@ -6,11 +6,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"hash"
+	"iter"
 	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/collections"
 )
 
 // Difference describes how a change affects the access of an organization's users.
@@ -18,7 +18,6 @@ type Difference struct {
 	People int // total number of users
 	Gain   int // number of users who join a team, gain a role or are promoted
 	Lose   int // number of users who lose a team or role, or are demoted; a user can count in both Gain and Lose
-	Owners int // number of owners after the change, including the root user; 0 if Compare is given the same pointer twice
 	Teams  []TeamDifference
 	Roles  []RoleDifference
 	Page   []UserDifference // the users whose access changes, limited to CompareOptions.Size
@@ -62,6 +61,17 @@ func (opts *CompareOptions) isOnEarlierPage(user *directory.User) bool {
 // Compare computes how a change affects every user's access. The change may add or remove users, or change who manages
 // them. The result has totals for each team and role, and one page of the affected users.
 func Compare(before, after *state.Organization, opts CompareOptions) Difference {
+	numbers, isLimited := after.FindAffectedUsers(before)
+	if !isLimited {
+		return compareAmong((*state.Organization).AllUsers, before, after, opts)
+	}
+	return compareAmong(func(o *state.Organization) iter.Seq[*directory.User] { return o.SelectUsers(numbers) }, before, after, opts)
+}
+
+// compareAmong compares the users that usersOf selects from each version of the organization. They must include the added users.
+func compareAmong(
+	usersOf func(*state.Organization) iter.Seq[*directory.User], before, after *state.Organization, opts CompareOptions,
+) Difference {
 	c := comparison{
 		before: before,
 		after:  after,
@@ -73,16 +83,17 @@ func Compare(before, after *state.Organization, opts CompareOptions) Difference 
 		deriveBefore: new(directory.Deriver),
 		deriveAfter:  new(directory.Deriver),
 	}
-	if before == after {
-		c.People = collections.Count(before.AllUsers())
-		return c.result()
+	active, deactivated := before.UserCountsByStatus()
+	c.People = active + deactivated
+	if before.Rules() != after.Rules() { // A team moves only together with new mappings.
+		c.compareGroupDerivedTeams()
 	}
-	c.compareGroupDerivedTeams()
-	for user := range before.AllUsers() {
+	for user := range usersOf(before) {
 		c.compareUser(user)
 	}
-	for user := range after.AllUsers() {
+	for user := range usersOf(after) {
 		if _, existed := before.UserByNumber(user.Number); !existed {
+			c.People++
 			c.compareUser(user)
 		}
 	}
@@ -124,9 +135,12 @@ func (c *comparison) compareGroupDerivedTeams() {
 		}
 		id, before := c.before.Rules().AutoTeamOf(group)
 		other, after := c.after.Rules().AutoTeamOf(group)
+		if before == after {
+			continue
+		}
 		id = cmp.Or(id, other)
 		_, wasStored := c.before.StoredTeam(id)
-		if _, isStored := c.after.StoredTeam(id); before == after || wasStored || before && isStored {
+		if _, isStored := c.after.StoredTeam(id); wasStored || before && isStored {
 			continue
 		}
 		team := c.getOrAddTeamDifference(id)
@@ -155,7 +169,6 @@ func (c *comparison) compareUser(user *directory.User) {
 		Before: deriveUserAccess(c.deriveBefore, c.before, user.Number, c.opts.Now),
 		After:  deriveUserAccess(c.deriveAfter, c.after, user.Number, c.opts.Now),
 	}
-	c.People++
 	c.gains, c.loses = false, false
 	before := sortTeamsByID(p.Before.Teams)
 	after := sortTeamsByID(p.After.Teams)
@@ -173,9 +186,6 @@ func (c *comparison) compareUser(user *directory.User) {
 		}
 	}
 	c.compareRoles(p)
-	if p.After.Role == directory.RoleOwner {
-		c.Owners++
-	}
 	if c.gains {
 		c.Gain++
 	}

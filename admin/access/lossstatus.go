@@ -13,16 +13,17 @@ const minNotableLoss = 5
 // countUnresolved returns how many users still lack access from a loss, or 0 if the loss is not worth a look. A loss of a few users is
 // routine, unless a group took the owner or administrator role away.
 func countUnresolved(o *state.Organization, loss *directory.Loss, now directory.Time) (users int) {
-	if loss.Expired(now) {
+	isNotable := loss.Notified || loss.People >= minNotableLoss
+	check := lossCheck{o: o, loss: loss, now: now}
+	if loss.Expired(now) || !isNotable && !check.tookAdministrativeRole() {
 		return 0
 	}
-	isNotable := loss.Notified || loss.People >= minNotableLoss
 	var counted directory.Number
 	for fact := range o.LossFacts(loss.Seq, 0) { // The facts are sorted by user.
 		if isNotable && fact.User == counted {
 			continue
 		}
-		isMissing, isAdministrative := findMissingAccess(o, loss, fact, now)
+		isMissing, isAdministrative := check.findMissingAccess(fact)
 		if isMissing && fact.User != counted {
 			users, counted = users+1, fact.User
 		}
@@ -34,35 +35,66 @@ func countUnresolved(o *state.Organization, loss *directory.Loss, now directory.
 	return users
 }
 
+// lossCheck compares the facts of a loss with the users' current access. It derives that once for a user's consecutive facts.
+type lossCheck struct {
+	o    *state.Organization
+	loss *directory.Loss
+	now  directory.Time
+
+	deriver directory.Deriver
+	user    directory.Number // whose access was derived last
+	access  directory.Access
+}
+
+// tookAdministrativeRole reports whether the loss includes an administrative role, even if the user has it again.
+func (c *lossCheck) tookAdministrativeRole() bool {
+	for fact := range c.o.LossFacts(c.loss.Seq, 0) {
+		if slices.ContainsFunc(c.listLostAccess(fact), isAdministrativeRole) {
+			return true
+		}
+	}
+	return false
+}
+
+// isAdministrativeRole reports whether a step took the owner or administrator role, unless somebody removed it manually.
+func isAdministrativeRole(step directory.LossStep) bool {
+	return step.Team == "" && step.Role.Rank() >= directory.RoleAdministrator.Rank() && step.Cause != directory.LossManual
+}
+
 // findMissingAccess reports whether a user still lacks what they lost, and whether that includes the owner or administrator role
 // from a group. An inactive user lacks only their account.
-func findMissingAccess(
-	o *state.Organization, loss *directory.Loss, fact directory.LossFact, now directory.Time,
-) (isMissing, isAdministrative bool) {
-	if !fact.IsMembership() && !fact.IsTeamOrRole() {
-		return lacksAccount(o, fact.User), false
+func (c *lossCheck) findMissingAccess(fact directory.LossFact) (isMissing, isAdministrative bool) {
+	if fact.IsMembership() {
+		if _, canRestore := c.o.FindGroupForRestore(fact); !canRestore {
+			return false, false
+		}
+	} else if !fact.IsTeamOrRole() {
+		return lacksAccount(c.o, fact.User), false
 	}
-	user, exists := o.UserByNumber(fact.User)
+	user, exists := c.o.UserByNumber(fact.User)
 	if !exists || !user.Active {
 		return false, false
 	}
-	var lost []directory.LossStep
-	if fact.IsMembership() {
-		number, canRestore := o.FindGroupForRestore(fact)
-		if !canRestore {
-			return false, false
-		}
-		if lost = listAccessOfGroup(o, number); len(lost) == 0 { // Applications may still decide by the group itself.
-			return true, false
-		}
-	} else if step, ok := o.LossStep(loss.Seq, fact.Step); ok {
-		lost = append(lost, *step)
+	lost := c.listLostAccess(fact)
+	if len(lost) == 0 {
+		return fact.IsMembership(), false // Applications may still decide by the group itself.
 	}
-	access := o.DeriveAccess(user, now)
-	lost = slices.DeleteFunc(lost, func(step directory.LossStep) bool { return step.IsCoveredBy(access) })
-	return len(lost) > 0, slices.ContainsFunc(lost, func(step directory.LossStep) bool {
-		return step.Team == "" && step.Role.Rank() >= directory.RoleAdministrator.Rank() && step.Cause != directory.LossManual
-	})
+	if c.user != user.Number {
+		c.user, c.access = user.Number, c.deriver.Derive(c.o.Rules(), c.o, user, c.now)
+	}
+	lost = slices.DeleteFunc(lost, func(step directory.LossStep) bool { return step.IsCoveredBy(c.access) })
+	return len(lost) > 0, slices.ContainsFunc(lost, isAdministrativeRole)
+}
+
+// listLostAccess returns the roles and teams that a fact stands for.
+func (c *lossCheck) listLostAccess(fact directory.LossFact) []directory.LossStep {
+	if fact.IsMembership() {
+		return listAccessOfGroup(c.o, fact.Group)
+	}
+	if step, ok := c.o.LossStep(c.loss.Seq, fact.Step); ok && fact.IsTeamOrRole() {
+		return []directory.LossStep{*step}
+	}
+	return nil
 }
 
 // lacksAccount reports whether a user is inactive or deleted. An identity provider repairs a deletion with a new user of the same name.
@@ -77,7 +109,10 @@ func lacksAccount(o *state.Organization, number directory.Number) bool {
 
 // listAccessOfGroup returns the roles and teams that the members of a group get.
 func listAccessOfGroup(o *state.Organization, number directory.Number) (access []directory.LossStep) {
-	group, _ := o.ResolveGroup(number)
+	group, isKnown := o.ResolveGroup(number)
+	if !isKnown {
+		return nil
+	}
 	targets := o.Rules().TargetsOf(group)
 	for _, role := range targets.Roles {
 		access = append(access, directory.LossStep{Role: role})

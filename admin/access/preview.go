@@ -44,7 +44,7 @@ func (s *Service) previewChange(call api.Call, c *mappingChange, page api.Paging
 		return api.AccessPreview{}, err
 	}
 	changed, _ := view.Organization(c.o.Record().ID)
-	out := toAPIPreview(c.o, changed.Rules(), Compare(c.o, changed, opts), opts.Now)
+	out := toAPIPreview(c.o, changed, Compare(c.o, changed, opts), opts.Now)
 	// Only people see the names, because an API key may preview mappings without the permission to list keys.
 	keys := FindStoppedKeys(c.view, view, c.o.Record().ID, opts.Now)
 	if len(keys) > 0 && call.Authority.AtLeast(api.Owner) && directory.ParseActor(call.Actor).Kind != directory.ActorKey {
@@ -88,13 +88,13 @@ const syncWindow = directory.Time(60 * 1_000_000)
 // maxPreviewTeams limits the number of teams in a preview.
 const maxPreviewTeams = 1000
 
-func toAPIPreview(o *state.Organization, next *directory.Rules, d Difference, now directory.Time) api.AccessPreview {
+func toAPIPreview(o, changed *state.Organization, d Difference, now directory.Time) api.AccessPreview {
 	out := api.AccessPreview{
 		Digest:          d.Digest,
 		People:          d.People,
 		Gain:            d.Gain,
 		Lose:            d.Lose,
-		WarningMessages: collectPreviewWarnings(o, next, &d, now),
+		WarningMessages: collectPreviewWarnings(o, changed, &d, now),
 		Teams: collections.Map(d.Teams[:min(len(d.Teams), maxPreviewTeams)], func(t TeamDifference) api.TeamChange {
 			change := api.TeamChange{ID: string(t.ID), Name: t.Name, Gain: t.Gain, Lose: t.Lose}
 			switch {
@@ -148,7 +148,7 @@ func findNameCollisions(o *state.Organization, converted []directory.ResourceID)
 }
 
 // collectPreviewWarnings returns the warnings that an administrator should see before applying new group mappings.
-func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Difference, now directory.Time) []message.Message {
+func collectPreviewWarnings(o, changed *state.Organization, d *Difference, now directory.Time) []message.Message {
 	const maxLossPercent = 10
 	var all []message.Message
 	warn := func(format string, args ...any) { all = append(all, message.New(format, args...)) }
@@ -156,13 +156,15 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 		warn("%d of %d users would lose access", d.Lose, d.People)
 	}
 	losesOwner := func(r RoleDifference) bool { return r.Role == directory.RoleOwner && r.Lose > 0 }
-	if d.Owners <= 1 && slices.ContainsFunc(d.Roles, losesOwner) {
-		warn("this change would reduce the number of owners to %d", d.Owners)
+	if slices.ContainsFunc(d.Roles, losesOwner) {
+		if owners := collections.Count(changed.Owners(now)); owners <= 1 {
+			warn("this change would reduce the number of owners to %d", owners)
+		}
 	}
 	if last, ok := o.LastSyncTime(); ok && now-last < syncWindow {
 		warn("the identity provider is still syncing, so these numbers may change")
 	}
-	active := next.Settings().ActiveRules()
+	active := changed.Rules().Settings().ActiveRules()
 	mapped := make([]directory.ResourceID, 0, len(active.Roles)+len(active.Teams))
 	for _, m := range active.Roles {
 		mapped = append(mapped, m.Group)
@@ -171,7 +173,7 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 		mapped = append(mapped, m.Group)
 	}
 	slices.Sort(mapped)
-	names := groupNames{o: o}
+	names, parents := groupNames{o: o}, findParentGroups(o)
 	var deleted, recreated, empty, nested []string
 	for _, origin := range slices.Compact(mapped) {
 		group, _ := o.GroupByOrigin(origin)
@@ -182,7 +184,7 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 			deleted = append(deleted, cmp.Or(info.name, string(origin)))
 		case o.CountMembersUpTo(group.Number, 1) == 0:
 			empty = append(empty, group.DisplayName)
-		case hasNestedGroups(o, group):
+		case parents[group.Number]:
 			nested = append(nested, group.DisplayName)
 		}
 	}
@@ -207,11 +209,15 @@ func collectPreviewWarnings(o *state.Organization, next *directory.Rules, d *Dif
 	return all
 }
 
-func hasNestedGroups(o *state.Organization, group *directory.Group) bool {
-	for member := range o.MembersOf(group.Number) {
-		if _, ok := o.GroupByNumber(member); ok {
-			return true
+// findParentGroups returns the groups that contain another group. It starts from the groups, which are fewer than their members.
+func findParentGroups(o *state.Organization) map[directory.Number]bool {
+	parents := make(map[directory.Number]bool)
+	for group := range o.AllGroups() {
+		if o.IsInAnyGroup(group.Number) {
+			for parent := range o.GroupsOf(group.Number) {
+				parents[parent] = true
+			}
 		}
 	}
-	return false
+	return parents
 }

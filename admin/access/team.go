@@ -35,14 +35,30 @@ func FindTeam(o *state.Organization, id directory.TeamID) (Team, bool) {
 	return markDuplicateName(o, teamFromRecord(stored)), true
 }
 
+// markDuplicateName looks up the name, because mergeTeams would visit every later group that has no team.
 func markDuplicateName(o *state.Organization, team Team) Team {
-	for other := range mergeTeams(o, team.Key) {
-		if other.Key != team.Key {
+	for group := range o.EffectiveGroupsStartingAt(team.Key) {
+		if group.DisplayNameKey != team.Key {
 			break
 		}
-		team.HasDuplicateName = team.HasDuplicateName || other.ID != team.ID
+		team.HasDuplicateName = team.HasDuplicateName || namesItsTeam(o, group) && group.Team != team.ID
+	}
+	for stored := range o.StoredTeamsByName(team.Key) {
+		team.HasDuplicateName = team.HasDuplicateName || hasStoredName(o, stored) && stored.ID != team.ID
 	}
 	return team
+}
+
+// namesItsTeam reports whether a group has a team that takes the group's name.
+func namesItsTeam(o *state.Organization, group *directory.Group) bool {
+	_, isNamed := directory.NamedTeamOf(o, group)
+	return !isNamed && o.Rules().HasAutoTeam(group)
+}
+
+// hasStoredName reports whether a stored team is not named after a group.
+func hasStoredName(o *state.Organization, stored *directory.Team) bool {
+	_, derived := findSourceGroup(o, stored.ID)
+	return !derived || stored.IsNamed
 }
 
 func teamFromGroup(o *state.Organization, group *directory.Group, id directory.TeamID) Team {
@@ -89,8 +105,7 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 		defer stop()
 		stored, more := next()
 		for group := range o.EffectiveGroupsStartingAt(key) {
-			id, ok := o.Rules().AutoTeamOf(group)
-			if _, isNamed := directory.NamedTeamOf(o, group); !ok || isNamed {
+			if !namesItsTeam(o, group) {
 				continue
 			}
 			for ; more && stored.Key <= group.DisplayNameKey; stored, more = next() {
@@ -98,7 +113,7 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 					return
 				}
 			}
-			if !yield(teamFromGroup(o, group, id)) {
+			if !yield(teamFromGroup(o, group, group.Team)) {
 				return
 			}
 		}
@@ -113,8 +128,7 @@ func mergeTeams(o *state.Organization, key string) iter.Seq[Team] {
 // iterateTeamsWithStoredNames returns an iterator over the stored teams that are not named after a group.
 func iterateTeamsWithStoredNames(o *state.Organization, key string) iter.Seq[Team] {
 	return collections.MapSeq(collections.Filter(o.StoredTeamsStartingAt(key), func(stored *directory.Team) bool {
-		_, derived := findSourceGroup(o, stored.ID)
-		return !derived || stored.IsNamed
+		return hasStoredName(o, stored)
 	}), func(stored *directory.Team) Team {
 		if group, derived := findSourceGroup(o, stored.ID); derived {
 			return teamFromGroup(o, group, stored.ID)

@@ -100,6 +100,17 @@ func (r *Rules) TreatsAlike(a, b *Group) bool {
 	return isSameGroup && r.MatchesFilter(a.DisplayNameKey) == r.MatchesFilter(b.DisplayNameKey)
 }
 
+// HasSameDefaults reports whether two sets of mappings can differ only for the members of groups that MapsAlike tells apart.
+func (r *Rules) HasSameDefaults(other *Rules) bool {
+	return r.DefaultRole() == other.DefaultRole() && r.converted == other.converted
+}
+
+// MapsAlike reports whether two sets of mappings give a group the same roles and teams, and agree on its automatic team.
+func (r *Rules) MapsAlike(other *Rules, group *Group) bool {
+	a, b := r.TargetsOf(group), other.TargetsOf(group)
+	return slices.Equal(a.Roles, b.Roles) && slices.Equal(a.Teams, b.Teams) && r.HasAutoTeam(group) == other.HasAutoTeam(group)
+}
+
 // TargetsOf returns the teams and roles that the group is mapped to. A group from sign-ins never grants the owner role.
 func (r *Rules) TargetsOf(group *Group) (targets struct {
 	Teams []GroupTeam

@@ -107,13 +107,22 @@ func (o *Organization) GroupByOrigin(origin directory.ResourceID) (*directory.Gr
 // PutAccess activates new access settings and adds the previous settings to the history.
 func (o *Organization) PutAccess(settings *directory.AccessSettings) {
 	o.saveAllUsersAndTeamsForFeed()
-	o.activateAccess(settings)
+	o.activateAccess(directory.NewRules(settings))
 }
 
-func (o *Organization) activateAccess(settings *directory.AccessSettings) {
+// PutAccessForAffected is like PutAccess, but derives access only for the users whom the settings can affect. The caller may then
+// make the given moves, which must be valid.
+func (o *Organization) PutAccessForAffected(settings *directory.AccessSettings, moves []directory.TeamMove) {
+	next := directory.NewRules(settings)
+	o.saveAffectedForFeed(next, moves)
+	o.changes.MappingsChanged = true
+	o.activateAccess(next)
+}
+
+func (o *Organization) activateAccess(rules *directory.Rules) {
 	history := o.access.history[max(0, len(o.access.history)+1-directory.MaxAccessVersions):]
 	o.access.history = append(slices.Clone(history), o.access.rules.Settings())
-	o.access.rules = directory.NewRules(settings)
+	o.access.rules = rules
 }
 
 // ResetAccess is like PutAccess but also clears the history.

@@ -15,14 +15,14 @@ type AccessDiff struct {
 	Teams []directory.TeamID
 }
 
-// DiffAccess compares the organization with an earlier, published version that has the same group mappings. It covers every input of
-// directory.Derive, under those mappings and under next. A new name alone changes nobody's access, so it lists only the team.
+// DiffAccess compares the organization with an earlier, published version. It covers every fact that directory.Derive reads, under
+// the active mappings and under next. A new name alone changes nobody's access, so it lists only the team.
 func (o *Organization) DiffAccess(old *Organization, next *directory.Rules) *AccessDiff {
 	diff := new(AccessDiff)
 	addUser := func(user directory.Number) { diff.Users = append(diff.Users, user) }
 	addGroup := func(group *directory.Group) {
 		diff.Teams = append(diff.Teams, group.Team)
-		diff.Users = slices.AppendSeq(append(diff.Users, o.CollectMembers(group.Number)...), o.RestoredMembers(group.Number, 0))
+		diff.Users = o.appendMembers(diff.Users, group)
 	}
 	tree.DiffRecords(&old.users, &o.users, func(a, b *directory.User) {
 		if a == nil || b == nil || a.Active != b.Active { // Access depends only on a user's source and status.
@@ -92,11 +92,11 @@ func (o *Organization) PutPreparedAccess(settings *directory.AccessSettings, dif
 	for _, user := range diff.Users {
 		o.savePersonForFeed(user)
 	}
-	o.changes.Prepared = make([]*directory.EventRow, 0, len(rows))
 	for _, row := range rows {
 		if row.People = diff.RemoveUsersFrom(row.People); len(row.People) > 0 {
 			o.changes.Prepared = append(o.changes.Prepared, row)
 		}
 	}
-	o.activateAccess(settings)
+	o.changes.MappingsChanged = true
+	o.activateAccess(directory.NewRules(settings))
 }

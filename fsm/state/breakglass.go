@@ -55,18 +55,7 @@ func (o *Organization) IsBreakGlassStopped(address string) bool {
 
 // hasRootOrActiveOwner counts an owner whose role has expired until the sweep, which errs on the side of refusing.
 func (o *Organization) hasRootOrActiveOwner() bool {
-	if o.record.RootEmail != "" {
-		return true
-	}
-	for user := range o.AllUsers() {
-		if !user.Active || user.Source == directory.SourceRoot {
-			continue
-		}
-		if _, isInvited := o.Invitation(user.ID); !isInvited && o.DeriveAccess(user, 0).Role == directory.RoleOwner {
-			return true
-		}
-	}
-	return false
+	return o.record.RootEmail != "" || o.HasActiveOwner("", 0)
 }
 
 // MarkBreakGlassAccounts marks the accounts at a user's user name and primary address, and ends their sessions and enrollment links.

@@ -29,8 +29,10 @@ type Changes struct {
 	Holds       []directory.EventRow           // questions that were asked or have ended
 	// DroppedGrants lists the overrides and expiring grants that were removed or replaced, which a loss must remember.
 	DroppedGrants []*directory.Grant
-	// Prepared holds the changes of roles and teams for the users who are not in People. Only PutPreparedAccess sets it, and never to nil.
+	// Prepared holds the changes of roles and teams for the users who are not in People. Only PutPreparedAccess sets it.
 	Prepared []*directory.EventRow
+	// MappingsChanged makes a change of the mappings trim the feed even if nobody is in People, as it does with a preparation.
+	MappingsChanged bool
 
 	RecordChanged bool                    // whether the organization's own record was written
 	Record        *directory.Organization // the previous record; nil if the organization is new
@@ -115,7 +117,7 @@ func storeIfAbsent[K comparable, V any](m *map[K]V, key K, before func() V) {
 
 func (c *Changes) isEmpty() bool {
 	return len(c.Joined.Members)+len(c.People)+len(c.Groups)+len(c.Members)+len(c.Teams)+len(c.Sessions)+len(c.Erased)+
-		len(c.Republished)+len(c.Connections)+len(c.Submitted)+len(c.Holds) == 0 && !c.RecordChanged && c.Prepared == nil
+		len(c.Republished)+len(c.Connections)+len(c.Submitted)+len(c.Holds) == 0 && !c.RecordChanged && !c.MappingsChanged
 }
 
 var noPerson = new(Person) // must not be modified

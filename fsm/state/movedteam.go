@@ -43,7 +43,7 @@ func (o *Organization) applyTeamMove(group *directory.Group) bool {
 }
 
 // MoveTeam gives a SCIM group the automatic team of a group from sign-ins, in place of its own. It records nothing for the feed,
-// so it must follow PutAccess in the same command.
+// so it must follow PutAccess or PutAccessForAffected in the same command.
 func (o *Organization) MoveTeam(from, to *directory.Group) {
 	unused := directory.AutomaticTeamID(o.record.ID, "after "+directory.ResourceID(from.Team))
 	movedTeams.Put(o, &directory.MovedTeam{Origin: from.Origin(), Team: unused, IsGone: true})

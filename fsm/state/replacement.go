@@ -157,19 +157,8 @@ func CheckOwnersKeepAccess(before, after *Organization, actor string, now direct
 	if before.isActiveOwner(actor, now) && !after.isActiveOwner(actor, now) {
 		return directory.Errorf(directory.KindConflict, "", "you would lose the owner role; ask another owner to make this change")
 	}
-	if after.record.RootEmail == "" && !after.hasActiveOwner(now) && before.hasActiveOwner(now) {
+	if after.record.RootEmail == "" && !after.HasActiveOwner("", now) && before.HasActiveOwner("", now) {
 		return directory.Errorf(directory.KindConflict, "", "no owner would be left; assign another owner first")
 	}
 	return nil
-}
-
-// hasActiveOwner counts neither the root user nor a pending invitation.
-func (o *Organization) hasActiveOwner(now directory.Time) bool {
-	for user := range o.AllUsers() {
-		_, isInvited := o.Invitation(user.ID)
-		if user.Source != directory.SourceRoot && !isInvited && o.DeriveAccess(user, now).Role == directory.RoleOwner {
-			return true
-		}
-	}
-	return false
 }
