@@ -28,13 +28,16 @@ func (tx *txn) enforceSignInPolicy() {
 		return
 	}
 	for _, session := range slices.Collect(o.Sessions()) {
-		if _, exists := tx.state.Session(session.Hash); !exists {
-			continue // It has just ended with its lineage.
+		next := o.Record().SignIn.Limit(*session)
+		ends := bypassesSSO(o, session) || next.Expired(tx.now)
+		if !ends && next.Idle == session.Idle && next.Expires == session.Expires {
+			continue
 		}
-		switch next := o.Record().SignIn.Limit(*session); {
-		case bypassesSSO(o, session), next.Expired(tx.now):
+		switch _, exists := tx.state.Session(session.Hash); {
+		case !exists: // It has just ended with its lineage.
+		case ends:
 			tx.state.DeleteSession(session)
-		case next.Idle != session.Idle || next.Expires != session.Expires:
+		default:
 			state.Sessions.Put(o, new(next))
 		}
 	}

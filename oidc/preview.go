@@ -2,11 +2,9 @@ package oidc
 
 import (
 	"cmp"
-	"slices"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/internal/collections"
 	"domicile/oidc/local"
 	"domicile/oidc/match"
 )
@@ -20,19 +18,13 @@ func WouldLockOut(
 	if !ok {
 		return false, false
 	}
-	loses := func(attempts []simulatedSignIn) bool {
-		return !canSignIn(after, organization, user.ID, attempts, now) && canSignIn(before, organization, user.ID, attempts, now)
-	}
 	attempts := listPossibleSignIns(before, o, user)
-	return loses(attempts), loses(startWithAddress(attempts))
-}
-
-// startWithAddress returns the sign-ins as they begin on the region's sign-in page, which knows nothing but the address.
-func startWithAddress(attempts []simulatedSignIn) []simulatedSignIn {
-	return collections.Map(attempts, func(a simulatedSignIn) simulatedSignIn {
-		a.start = StartRequest{Email: a.start.Email}
-		return a
-	})
+	has := simulateSignIns(after, organization, user.ID, attempts, now)
+	if has.atAll && has.byAddress {
+		return false, false
+	}
+	had := simulateSignIns(before, organization, user.ID, attempts, now)
+	return had.atAll && !has.atAll, had.byAddress && !has.byAddress
 }
 
 // simulatedSignIn describes a hypothetical sign-in with an account at an identity provider.
@@ -90,25 +82,47 @@ func predictIdentity(
 	return id
 }
 
-// canSignIn reports whether a user can sign in, either locally or through one of the given simulated sign-ins.
-func canSignIn(
+// waysIn says whether a user can sign in at all, and on the region's sign-in page, which knows nothing but the address.
+type waysIn struct{ atAll, byAddress bool }
+
+// simulateSignIns returns how a user can sign in, either locally or through the given sign-ins. It decides each at most once, because
+// an account's user does not depend on where the sign-in began.
+func simulateSignIns(
 	view *state.View, organization directory.OrganizationID, id directory.ResourceID, attempts []simulatedSignIn,
 	now directory.Time,
-) bool {
+) (ways waysIn) {
 	o, ok := view.Organization(organization)
 	if !ok {
-		return false
+		return ways
 	}
 	user, ok := o.User(id)
 	if !ok || !o.CanAcceptInvitation(user, now) || o.IsLockedOut(user, now) {
+		return ways
+	}
+	if local.CanSignIn(view, o, user, now) {
+		return waysIn{atAll: true, byAddress: true}
+	}
+	for i := range attempts {
+		a := &attempts[i]
+		reaches := func(start StartRequest) bool {
+			connection, ok := findConnection(view, start)
+			return ok && connection.ID == a.connection.ID
+		}
+		isNewWay := !ways.atAll && reaches(a.start)
+		isNewWayByAddress := !ways.byAddress && reaches(StartRequest{Email: a.start.Email})
+		if (isNewWay || isNewWayByAddress) && a.endsAs(view, id) {
+			ways = waysIn{atAll: ways.atAll || isNewWay, byAddress: ways.byAddress || isNewWayByAddress}
+		}
+	}
+	return ways
+}
+
+// endsAs reports whether the sign-in ends as the given user, once it has reached its connection.
+func (a *simulatedSignIn) endsAs(view *state.View, id directory.ResourceID) bool {
+	connection, ok := view.Connection(a.connection.ID)
+	if !ok || !planAllowsSignIn(view, connection) {
 		return false
 	}
-	return local.CanSignIn(view, o, user, now) || slices.ContainsFunc(attempts, func(a simulatedSignIn) bool {
-		connection, ok := findConnection(view, a.start)
-		if !ok || connection.ID != a.connection.ID || !planAllowsSignIn(view, connection) {
-			return false
-		}
-		result := match.Decide(view, connection, &a.identity)
-		return result.Refusal == 0 && result.User != nil && result.User.ID == id
-	})
+	result := match.Decide(view, connection, &a.identity)
+	return result.Refusal == 0 && result.User != nil && result.User.ID == id
 }

@@ -2,15 +2,11 @@ package connection
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"iter"
 	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/service/ledger"
 )
@@ -133,61 +129,4 @@ func buildPolicyPatch(in api.SignInTrial) string {
 func singleChangeRequiredError() error {
 	return directory.Errorf(directory.KindInvalid, "",
 		"specify exactly one of disable_request, disable_connection, delete_domain or suspended, or any of require_sso, session_lifetime and session_idle")
-}
-
-// SignInDifference is how a change affects the sign-ins of an organization's users.
-type SignInDifference struct {
-	api.SignInPreview
-	SignedOut int    // the number of users who lose a session, but can sign in again
-	Digest    string // equal digests mean that the same users lose the same ways to sign in
-}
-
-// CompareSignInAccess returns the users whom the changes in a sandbox sign out or lock out. The organization must exist.
-func (s *Service) CompareSignInAccess(sandbox *ledger.Sandbox, id directory.OrganizationID) SignInDifference {
-	current, changed := sandbox.Original(), sandbox.Current()
-	before, _ := current.Organization(id)
-	now := directory.Time(s.deps.Now().UnixMicro())
-	preview := api.SignInPreview{LastSignIn: LastSignInTime(before).UTCOrNil()}
-	preview.AgentsEnded, preview.AgentsShortened = compareSessions(before.AgentGrants(), changed, now)
-	digest, signedOut := sha256.New(), 0
-	for user := range before.AllUsers() {
-		isLockedOut, losesAddress := s.deps.LocksOut(current, changed, id, user, now)
-		if isLockedOut || losesAddress {
-			fmt.Fprintln(digest, user.ID, isLockedOut, losesAddress)
-		}
-		if losesAddress {
-			preview.LosingAddress++
-		}
-		person := api.LockedPerson{ID: string(user.ID), UserName: user.UserName, Locked: isLockedOut}
-		var shortened int
-		person.Sessions, shortened = compareSessions(before.BrowserSessionsOf(user.Number), changed, now)
-		preview.SessionsShortened += shortened
-		if !person.Locked && person.Sessions == 0 {
-			continue
-		}
-		preview.Sessions += person.Sessions
-		if person.Locked {
-			preview.LockedOut++
-		} else {
-			signedOut++
-		}
-		if len(preview.People) < maxPreviewUsers {
-			preview.People = append(preview.People, person)
-		}
-	}
-	return SignInDifference{preview, signedOut, hex.EncodeToString(digest.Sum(nil))}
-}
-
-// compareSessions counts the unexpired sessions that have ended in a changed view, and those that have lower limits there.
-func compareSessions(sessions iter.Seq[*directory.Session], changed *state.View, now directory.Time) (ended, shortened int) {
-	for session := range sessions {
-		switch next, exists := changed.Session(session.Hash); {
-		case session.Expired(now):
-		case !exists || next.Expired(now):
-			ended++
-		case next.Expires != session.Expires || next.Idle != session.Idle:
-			shortened++
-		}
-	}
-	return ended, shortened
 }
