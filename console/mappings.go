@@ -55,7 +55,7 @@ type mappingForm struct {
 	Names           map[string]string // group and team names by ID; for a deleted group or team, the ID is used as the name
 	Matching        groupNameSample   // groups that match the filter; only the first maxChoices groups are tested
 	NonMatching     groupNameSample   // groups that do not match the filter
-	WasEdited       bool              // whether there are previous versions
+	WasEdited       bool              // whether the mappings were ever changed
 	DeletedGroups   map[string]bool   // IDs of deleted groups
 	RecreatedGroups []string          // names of groups that were deleted and then created again
 	GroupMoves      int               // number of groups from sign-ins that SCIM groups could take over from
@@ -103,6 +103,8 @@ const (
 	maxChoices   = 1000
 	maxListBytes = 15 << 10
 	markupBytes  = 40 // size of the HTML around each name
+
+	maxListedChoices = maxListBytes / markupBytes // more than fit in a list
 )
 
 // selectOptionList holds the first entries of a possibly longer list, along with the total count.
@@ -161,6 +163,7 @@ func showMappingPart(req *Request, part mappingPart) (any, error) {
 		Root:         req.URL(""),
 		CanKeepTeams: createsTeams(&current.AccessFields),
 		Version:      current.Version,
+		WasEdited:    current.Version != 0,
 		Slug:         req.Organization.Slug,
 		IsOwner:      req.Caller.Authority.AtLeast(api.Owner),
 		canEdit:      api.Do.PutAccess.Allows(req.Caller),
@@ -168,9 +171,6 @@ func showMappingPart(req *Request, part mappingPart) (any, error) {
 	}
 	roles, err := req.listAssignableRoles()
 	if err != nil {
-		return nil, err
-	}
-	if err := form.loadChoices(req); err != nil {
 		return nil, err
 	}
 	form.recordNames(&current.AccessFields, func(id string) string { return id })
@@ -188,22 +188,38 @@ func showMappingPart(req *Request, part mappingPart) (any, error) {
 		form.AccessFields, form.ModeSwitch = submitted.AccessFields, submitted.ModeSwitch
 		form.recordNames(&form.AccessFields, func(string) string { return "" })
 	}
+	if err := form.loadChoices(req); err != nil {
+		return nil, err
+	}
 	form.buildTable(roles)
 	form.applyFilter()
 	form.Groups.truncate()
 	form.Teams.truncate()
-	versions, err := runOp(req, api.Do.ListAccessVersions, api.None{})
-	form.WasEdited = len(versions.Versions) > 0
-	return form, err
+	return form, nil
 }
 
 func createsTeams(in *api.AccessFields) bool { return in.Mode != "manual" && !in.OnHold }
 
-// loadChoices loads the groups and teams that can be selected.
+// loadChoices loads the groups and teams that the form's part can show.
 func (f *mappingForm) loadChoices(req *Request) error {
+	showsFilter := f.Part == partTeams && f.ActiveMode() == "auto"
+	limit := maxListedChoices
+	if showsFilter || f.IsDraft { // The rows of a draft have only IDs, and take their names from the choices.
+		limit = maxChoices
+	}
+	if f.Part == partSettings {
+		return nil
+	}
+	if err := f.loadGroups(req, limit); err != nil || f.Part != partTeams || showsFilter {
+		return err
+	}
+	return f.loadTeams(req, limit)
+}
+
+func (f *mappingForm) loadGroups(req *Request, limit int) error {
 	page := api.Paging{PageSize: 200}
-	for more := true; more && len(f.Groups.Shown) < maxChoices; more = page.PageToken != "" {
-		found, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Paging: page})
+	for more := true; more && len(f.Groups.Shown) < limit; more = page.PageToken != "" {
+		found, err := runOp(req, api.Do.ListGroups, api.GroupQuery{Names: true, Paging: page})
 		if err != nil {
 			return err
 		}
@@ -214,9 +230,17 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		f.Groups.Total = found.Total
 		page.PageToken = found.NextPageToken
 	}
-	page.PageToken = ""
+	if f.Groups.Total <= maxRowGroups {
+		f.rowGroups = slices.Clone(f.Groups.Shown)
+	}
+	setValuesToNamesIfUnique(f.Groups.Shown)
+	return nil
+}
+
+func (f *mappingForm) loadTeams(req *Request, limit int) error {
+	page := api.Paging{PageSize: 200}
 	teams := 0
-	for more := true; more && len(f.Teams.Shown) < maxChoices; more = page.PageToken != "" {
+	for more := true; more && len(f.Teams.Shown) < limit; more = page.PageToken != "" {
 		found, err := runOp(req, api.Do.ListTeams, api.TeamQuery{Names: true, Paging: page})
 		if err != nil {
 			return err
@@ -234,10 +258,6 @@ func (f *mappingForm) loadChoices(req *Request) error {
 		// includes teams created from groups.
 		f.Teams.Total = teams
 	}
-	if f.Groups.Total <= maxRowGroups {
-		f.rowGroups = slices.Clone(f.Groups.Shown)
-	}
-	setValuesToNamesIfUnique(f.Groups.Shown)
 	setValuesToNamesIfUnique(f.Teams.Shown)
 	return nil
 }
