@@ -10,18 +10,18 @@ import (
 )
 
 // callOrganization sends the operator's request for a resource of the large organization.
-func (b *isolationBench) callOrganization(ctx context.Context, method, path string, in, out any) error {
-	return b.CallAdmin(ctx, b.Nodes[0], method, "/organizations/"+b.org.ID+path, in, out)
+func (p *benchmarkTarget) callOrganization(ctx context.Context, method, path string, in, out any) error {
+	return p.CallAdmin(ctx, p.Nodes[0], method, "/organizations/"+p.org.ID+path, in, out)
 }
 
 // putMappings previews a change of the group mappings, and applies it.
-func (b *isolationBench) putMappings(ctx context.Context, change map[string]any) error {
+func (p *benchmarkTarget) putMappings(ctx context.Context, change map[string]any) error {
 	var preview struct{ Preview string }
-	if err := b.callOrganization(ctx, http.MethodPost, "/access/preview", change, &preview); err != nil {
+	if err := p.callOrganization(ctx, http.MethodPost, "/access/preview", change, &preview); err != nil {
 		return err
 	}
 	change["preview"] = preview.Preview
-	return b.callOrganization(ctx, http.MethodPut, "/access", change, nil)
+	return p.callOrganization(ctx, http.MethodPut, "/access", change, nil)
 }
 
 // switchMappings returns a step that changes the mode of the group mappings. In manual mode, no group is mapped, so every user

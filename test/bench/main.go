@@ -195,6 +195,7 @@ func runBenchmarks(ctx context.Context, s settings) error {
 		{largeRowNames(), s.large > 0, measureLargeRegions},
 		{isolationRowNames(), s.large > 0, measureIsolation},
 		{operationRowNames(), s.large > 0, measureOperations},
+		{previewRowNames(), s.large > 0, measurePreviews},
 		{modelRowNames(), true, measureModel},
 		{entryRowNames(), true, measureEntrySizes},
 		{crowdRowNames(), true, measureCrowds},
