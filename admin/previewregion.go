@@ -5,6 +5,7 @@ import (
 
 	"domicile/admin/access"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -21,10 +22,8 @@ func (p *Preview) CompareSettings() api.SettingsPreview {
 	if !out.ShortensRetention && next.EventMegabytes == old.EventMegabytes {
 		return out
 	}
-	now := p.now()
-	kept := after.CountRetainedHistory(now)
-	for id, had := range before.CountRetainedHistory(now) {
-		events, audit, signIns := max(0, had.Events-kept[id].Events), max(0, had.AuditRows-kept[id].AuditRows), max(0, had.SignIns-kept[id].SignIns)
+	for _, lost := range state.CountLostHistory(before, after, p.now()) {
+		events, audit, signIns := max(0, lost.Events), max(0, lost.AuditRows), max(0, lost.SignIns)
 		if events+audit+signIns == 0 {
 			continue
 		}

@@ -4,14 +4,36 @@ import (
 	"math"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 // HistoryCounts is the size of those parts of an organization's history whose retention the operator can change.
 type HistoryCounts struct{ Events, AuditRows, SignIns int }
 
-// CountRetainedHistory returns what each organization keeps once the retention in the view's settings has had its full effect. The
-// ledger spreads that work over many entries, so this runs the same sweeps to their end on a copy. It visits every event.
-func (v *View) CountRetainedHistory(now directory.Time) map[directory.OrganizationID]HistoryCounts {
+// CountLostHistory returns how much more each organization keeps under the retention of one view than under that of a changed copy.
+// A count is negative if the copy keeps more. Deleted organizations are included, because their last events stay in the region's feed.
+func CountLostHistory(before, after *View, now directory.Time) map[directory.OrganizationID]HistoryCounts {
+	lost := make(map[directory.OrganizationID]HistoryCounts)
+	had, kept := before.applyRetention(now), after.applyRetention(now)
+	had.addLogSizes(lost, 1)
+	kept.addLogSizes(lost, -1)
+	addEvent := func(e **event, sign int) {
+		if e != nil && (*e).common.Organization != "" { // A placeholder has no organization.
+			counts := lost[(*e).common.Organization]
+			counts.Events += sign * (*e).common.EventCount()
+			lost[(*e).common.Organization] = counts
+		}
+	}
+	tree.Diff(had.events.rows, kept.events.rows, func(old, next **event) {
+		addEvent(old, 1)
+		addEvent(next, -1)
+	})
+	return lost
+}
+
+// applyRetention returns a copy on which the retention in the view's settings has had its full effect. The ledger spreads that work
+// over many entries, so this runs the same sweeps to their end.
+func (v *View) applyRetention(now directory.Time) *State {
 	s := v.Fork()
 	s.at = max(s.at, now)
 	for found := range v.Organizations() {
@@ -29,25 +51,17 @@ func (v *View) CountRetainedHistory(now directory.Time) map[directory.Organizati
 		s.sweepDeletedOrganizationEvents()
 		s.dropExcessRegionEvents()
 	}
-	return s.countHistory()
+	return s
 }
 
-// countHistory includes deleted organizations, whose last events stay in the region's feed.
-func (t *tables) countHistory() map[directory.OrganizationID]HistoryCounts {
-	all := make(map[directory.OrganizationID]HistoryCounts)
+func (t *tables) addLogSizes(all map[directory.OrganizationID]HistoryCounts, sign int) {
 	for o := range t.Organizations() {
-		counts := HistoryCounts{Events: o.feed.sessions.Len(), SignIns: signInLog.of(o).Len()}
+		counts := all[o.record.ID]
+		counts.Events += sign * o.feed.sessions.Len()
+		counts.SignIns += sign * signInLog.of(o).Len()
 		for _, kind := range auditLogKinds {
-			counts.AuditRows += kind.of(o).Len()
+			counts.AuditRows += sign * kind.of(o).Len()
 		}
 		all[o.record.ID] = counts
 	}
-	for e := range t.events.rows.All() {
-		if id := e.common.Organization; id != "" { // A placeholder has no organization.
-			counts := all[id]
-			counts.Events += e.common.EventCount()
-			all[id] = counts
-		}
-	}
-	return all
 }

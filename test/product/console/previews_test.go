@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
@@ -75,10 +76,10 @@ func TestRetention_countsAuditEntriesBeyondTheMinimum(t *testing.T) {
 		}
 		return &command.PutDomain{Name: "other.example", Challenge: "c"}
 	})
-	kept := func() int { return f.ReadView().CountRetainedHistory(0)[f.ID].AuditRows }
-	before, question := kept(), askOperator(env, "/settings", "do=save&audit_days=-1")
+	before, question := f.ReadView(), askOperator(env, "/settings", "do=save&audit_days=-1")
 	confirmAsOperator(env, "/settings", question, "save")
-	regiontest.WantMainText(t, question, fmt.Sprintf("1 organization will permanently lose %d audit entries.", before-kept()))
+	lost := state.CountLostHistory(before, f.ReadView(), 0)[f.ID].AuditRows
+	regiontest.WantMainText(t, question, fmt.Sprintf("1 organization will permanently lose %d audit entries.", lost))
 }
 
 func TestDomainRemoval_countsUsersWhoCanNoLongerSignInByAddress(t *testing.T) {
