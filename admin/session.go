@@ -43,7 +43,7 @@ func (s *Service) takeSessionPage(
 	if after != "" && !ok {
 		return nil, next, paging.InvalidTokenError()
 	}
-	rows, err := userSessions(o, directory.ResourceID(in.User))
+	rows, err := userSessions(o, directory.ResourceID(in.User), last.user)
 	if err != nil {
 		return nil, next, err
 	}
@@ -76,10 +76,10 @@ func toAPISession(o *state.Organization, s *directory.Session) api.PersonSession
 	return out
 }
 
-// userSessions returns an iterator over a user's sessions, or over all sessions if id is empty.
-func userSessions(o *state.Organization, id directory.ResourceID) (iter.Seq[*directory.Session], error) {
+// userSessions returns an iterator over a user's sessions, or if id is empty, over those of all users from a number on.
+func userSessions(o *state.Organization, id directory.ResourceID, from directory.Number) (iter.Seq[*directory.Session], error) {
 	if id == "" {
-		return o.Sessions(), nil
+		return o.SessionsFrom(from), nil
 	}
 	user, ok := o.User(id)
 	if !ok {

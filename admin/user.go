@@ -271,7 +271,7 @@ func (s *Service) findCandidateUsers(
 	case q.search != "":
 		return q.searchUsers(o, directory.Number(number)), position, nil
 	}
-	return iterateUsersBySource(o, directory.Source(source), directory.Number(number)), position, nil
+	return q.iterateBySource(o, directory.Source(source), directory.Number(number)), position, nil
 }
 
 // searchUsers returns the users that match the search text by name or by reference ID, sorted by number.
@@ -330,12 +330,26 @@ func findUsersByReferenceID(o *state.Organization, reference string) iter.Seq[*d
 	}
 }
 
-// iterateUsersBySource returns an iterator over users, sorted by source and then by age, oldest first. It starts after the
-// user with the given source and user number.
-func iterateUsersBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
+// iterateBySource returns the users whose source and status may match, sorted by source and then by age, oldest first. It starts after
+// the user with the given source and user number.
+func (q *userQuery) iterateBySource(o *state.Organization, source directory.Source, number directory.Number) iter.Seq[*directory.User] {
+	only, active := q.source, q.active
+	if q.pending != nil && *q.pending {
+		only = directory.SourceInvited // An invitation ends when its user gets another source.
+	}
+	if q.blocked != nil && *q.blocked {
+		active = new(false)
+	}
 	return func(yield func(*directory.User) bool) {
 		for ; source.Valid(); source, number = source+1, 0 {
-			for u := range o.UsersAfter(source, number) {
+			if only != 0 && source != only {
+				continue
+			}
+			users := o.UsersAfter(source, number)
+			if active != nil {
+				users = o.UsersWithStatus(source, number, *active)
+			}
+			for u := range users {
 				if !yield(u) {
 					return
 				}

@@ -89,7 +89,7 @@ func (s *Service) findSortedUsers(
 		return (scan.Include == nil || scan.Include(u.Number)) && strings.HasPrefix(u.UserNameKey, q.prefix) &&
 			withoutSearch.matches(o, u, now)
 	}
-	if all := (userQuery{source: q.source, lastSignIns: q.lastSignIns}); *q == all {
+	if all := (userQuery{source: q.source, lastSignIns: q.lastSignIns}); *q == all && !isRareSource(o, q.source) {
 		return collections.Filter(o.SortedUsers(scan), matches), new(countUsers(o, q.source)), nil
 	}
 	candidates, _, err := s.findCandidateUsers(o, q, "")
@@ -114,6 +114,12 @@ func (s *Service) findSortedUsers(
 		return sortUsers(matched, scan), total, nil
 	}
 	return collections.Filter(o.SortedUsers(scan), matches), total, nil
+}
+
+// isRareSource reports whether sorting the users with a source is cheaper than finding them in the order of all users.
+func isRareSource(o *state.Organization, source directory.Source) bool {
+	count := countUsers(o, source)
+	return count <= maxSortedUsers && count < countUsers(o, 0)/10
 }
 
 // countUsers returns the number of users with a source, or of all users if the source is 0.

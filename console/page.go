@@ -131,6 +131,8 @@ type Request struct {
 	AllowProbe func() bool
 	// Warn sets the warnings that are shown with the result of a form. It is nil unless a form was submitted.
 	Warn func([]api.Warning)
+
+	roleNames customRoleNames
 }
 
 // Organization is the organization that a page belongs to.

@@ -7,8 +7,17 @@ import (
 	"domicile/internal/api"
 )
 
+// customRoleNames is the list of custom roles as a request has read it. A copy of the request may be for another organization.
+type customRoleNames struct {
+	organization string
+	byID         map[string]string // nil until the roles have been read
+}
+
 // CustomRoleNames returns the names of the custom roles by ID, or none if the caller may not list them.
 func (req *Request) CustomRoleNames() map[string]string {
+	if req.roleNames.byID != nil && req.roleNames.organization == req.Organization.ID {
+		return req.roleNames.byID
+	}
 	list := api.Do.ListRolesToGive
 	if req.Organization.ID == "" {
 		list = api.Do.ListRoles
@@ -18,6 +27,7 @@ func (req *Request) CustomRoleNames() map[string]string {
 	for _, role := range custom.Roles {
 		names[role.ID] = role.Name
 	}
+	req.roleNames = customRoleNames{req.Organization.ID, names}
 	return names
 }
 

@@ -88,12 +88,7 @@ func (s *Service) GetGroup(_ context.Context, call api.Call, o *state.Organizati
 // it.
 func toAPIGroup(o *state.Organization, g *directory.Group) api.Group {
 	out := toAPIGroupSummary(o, g)
-	for member := range o.MembersOf(g.Number) {
-		out.Members++
-		if _, isGroup := o.GroupByNumber(member); isGroup {
-			out.Nested++
-		}
-	}
+	out.Members, out.Nested = o.CountMembers(g.Number)
 	return out
 }
 

@@ -86,6 +86,7 @@ func (s *Service) ListLeftovers(_ context.Context, _ api.Call, o *state.Organiza
 	if err != nil {
 		return out, err
 	}
+	handover = handover.ForScan()
 	counts := map[string]*int{
 		api.LeftoverUser: &out.Counts.Users, api.LeftoverDeactivatedUser: &out.Counts.DeactivatedUsers,
 		api.LeftoverGroup: &out.Counts.Groups, api.LeftoverMembership: &out.Counts.Memberships,

@@ -204,11 +204,7 @@ func (s *Service) ListTeamMembers(ctx context.Context, call api.Call, in api.Use
 		return api.TeamMembers{}, err
 	}
 	renderer := newAccessRenderer(o)
-	search := directory.Fold(strings.TrimSpace(in.Search))
-	// Email addresses are not searched, because a team's administrator may not read them.
-	members := collections.Filter(TeamMembers(o, team.ID, directory.Number(number), s.now()), func(u *directory.User) bool {
-		return search == "" || directory.ContainsWords(search, u.UserNameKey, directory.Fold(u.DisplayName))
-	})
+	members := searchTeamMembers(o, team.ID, directory.Fold(strings.TrimSpace(in.Search)), directory.Number(number), s.now())
 	users, next := paging.TakePage(members, size, func(u *directory.User) string { return paging.FormatNumber(uint32(u.Number)) })
 	return api.TeamMembers{NextPage: next, Members: collections.Map(users, func(u *directory.User) api.TeamMember {
 		member := api.TeamMember{ID: string(u.ID), UserName: u.UserName, DisplayName: u.DisplayName}

@@ -170,6 +170,9 @@ type LastSignIns struct {
 	since      directory.Time // no sign-in after this time is missing
 	isComplete bool           // whether the table has everything that the log has
 
+	lookups int
+	stored  map[directory.Number]directory.Time // nil until the table has been scanned
+
 	searches int
 	logged   map[signInAccount]directory.Time // nil until the log has been scanned
 }
@@ -230,8 +233,8 @@ func (l *LastSignIns) OfBreakGlass(address string) directory.Time {
 func (l *LastSignIns) Covers(created directory.Time) bool { return created > l.since }
 
 func (l *LastSignIns) of(account signInAccount) directory.Time {
-	if last, ok := lastSignIns.get(l.o, &lastSignIn{signInAccount: account}); ok {
-		return last.at
+	if at, ok := l.findStored(account); ok {
+		return at
 	}
 	switch {
 	case l.isComplete:
@@ -243,6 +246,26 @@ func (l *LastSignIns) of(account signInAccount) directory.Time {
 		l.logged = l.o.scanLastSignIns()
 	}
 	return l.logged[account]
+}
+
+// findStored looks an account up in the table. Once the lookups have cost about as much as a scan would, it scans the table instead.
+func (l *LastSignIns) findStored(account signInAccount) (at directory.Time, ok bool) {
+	const rowsPerLookup = 8
+	rows := lastSignIns.Count(l.o)
+	if l.lookups++; account.user == 0 || l.lookups*rowsPerLookup <= rows {
+		if last, ok := lastSignIns.get(l.o, &lastSignIn{signInAccount: account}); ok {
+			return last.at, true
+		}
+		return 0, false
+	}
+	if l.stored == nil {
+		l.stored = make(map[directory.Number]directory.Time, rows)
+		for last := range lastSignIns.all(l.o) {
+			l.stored[last.user] = last.at
+		}
+	}
+	at, ok = l.stored[account.user]
+	return at, ok
 }
 
 func (c *checker) checkLastSignIns(o *Organization) {

@@ -116,6 +116,20 @@ func (o *Organization) IsMember(group, member directory.Number) bool {
 	return ok
 }
 
+// CountMembers returns the number of a group's direct members, and how many of them are groups. It visits either the members or the
+// groups, whichever are fewer.
+func (o *Organization) CountMembers(group directory.Number) (all, nested int) {
+	first := tree.IndexOfFirst(o.members, func(p groupMember) bool { return p.group >= group })
+	all = tree.IndexOfFirst(o.members, func(p groupMember) bool { return p.group > group }) - first
+	if all > o.groups.Len() {
+		return all, countIf(o.AllGroups(), func(g *directory.Group) bool { return o.IsMember(group, g.Number) })
+	}
+	return all, countIf(o.MembersOf(group), func(member directory.Number) bool {
+		_, isGroup := o.GroupByNumber(member)
+		return isGroup
+	})
+}
+
 // CountMembersUpTo counts a group's direct members, but stops at the given limit.
 func (o *Organization) CountMembersUpTo(group directory.Number, limit int) int {
 	n := 0

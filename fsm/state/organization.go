@@ -144,6 +144,11 @@ func (o *Organization) UsersAfter(source directory.Source, n directory.Number) i
 	return o.users.After(source, n)
 }
 
+// UsersWithStatus is like UsersAfter, but yields only the active or only the inactive users.
+func (o *Organization) UsersWithStatus(source directory.Source, n directory.Number, active bool) iter.Seq[*directory.User] {
+	return tree.RecordsWithStatus(&o.users, source, n, active)
+}
+
 // UserCount returns the number of users with the given source.
 func (o *Organization) UserCount(source directory.Source) int { return o.users.Count(source) }
 

@@ -51,6 +51,7 @@ type Handover struct {
 	o          *Organization
 	firstNew   directory.Number
 	connection *directory.Connection
+	recent     *[2]directory.ClaimBlock // the last blocks read for users and groups, and for memberships; see ForScan
 }
 
 // Handover returns the handover that is in progress. The Google sync has none, because it claims nothing: its first plan lists
@@ -61,7 +62,23 @@ func (o *Organization) Handover() (Handover, bool) {
 		return Handover{}, false
 	}
 	connection, ok := o.Connection(r.Former.Connection)
-	return Handover{o, r.FirstNew, connection}, ok
+	return Handover{o: o, firstNew: r.FirstNew, connection: connection}, ok
+}
+
+// ForScan returns a handover that is faster for consecutive numbers. The organization must not change while it is in use, and it is
+// not safe for concurrent use.
+func (h Handover) ForScan() Handover {
+	h.recent = &[2]directory.ClaimBlock{h.readBlock(0, 0), h.readBlock(0, 0)}
+	return h
+}
+
+// readBlock returns the block that holds a claim. A block that is not stored has no bits.
+func (h Handover) readBlock(group, n directory.Number) directory.ClaimBlock {
+	key := locateClaim(group, n)
+	if block, ok := claimBlocks.get(h.o, key); ok {
+		return *block
+	}
+	return directory.ClaimBlock{Group: key.Group, First: key.First}
 }
 
 // locateClaim returns the key of the block that holds a claim, with the claim's bit.
@@ -76,9 +93,15 @@ func (h Handover) IsClaimed(group, n directory.Number) bool {
 	if max(group, n) >= h.firstNew {
 		return true
 	}
-	claim := locateClaim(group, n)
-	block, ok := claimBlocks.get(h.o, claim)
-	return ok && block.Bits&claim.Bits != 0
+	claim := *locateClaim(group, n)
+	if h.recent == nil {
+		return h.readBlock(group, n).Bits&claim.Bits != 0
+	}
+	block := &h.recent[min(group, 1)]
+	if block.Group != claim.Group || block.First != claim.First {
+		*block = h.readBlock(group, n)
+	}
+	return block.Bits&claim.Bits != 0
 }
 
 // Claim stores a claim, and reports whether that changed anything. The handover must be that of a writable organization.

@@ -276,6 +276,17 @@ func (r *Records[T]) After(source directory.Source, n directory.Number) iter.Seq
 		func(row orderRow[T]) bool { return row.source == source }))
 }
 
+// RecordsWithStatus is like Records.After, but yields only the active or only the inactive records. It does not dereference the others.
+func RecordsWithStatus[T any](r *Records[T], source directory.Source, n directory.Number, active bool) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for row := range From(r.order, orderRow[T]{source: source, number: n}) {
+			if row.source != source || row.active == active && row.number > n && !yield(row.record) {
+				return
+			}
+		}
+	}
+}
+
 func recordsOf[T any](rows iter.Seq[orderRow[T]]) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for row := range rows {

@@ -76,10 +76,15 @@ func Append[T any](t *Of[T], item T) (T, bool) {
 // FromFirst iterates in order over the items, starting at the first one for which reached returns true. That function
 // must also return true for all later items. Compared with From, it takes longer to start and less time for each item.
 func FromFirst[T any](t Of[T], reached func(T) bool) iter.Seq[T] {
-	return t.FromIndex(sort.Search(t.Len(), func(i int) bool {
+	return t.FromIndex(IndexOfFirst(t, reached))
+}
+
+// IndexOfFirst returns the index at which FromFirst starts, which is the length of the tree if no item is reached.
+func IndexOfFirst[T any](t Of[T], reached func(T) bool) int {
+	return sort.Search(t.Len(), func(i int) bool {
 		item, _ := t.GetAt(i)
 		return reached(item)
-	}))
+	})
 }
 
 // batchSize is the number of items that From fetches before it switches to a cursor. That is enough for most loops,
