@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,10 +67,11 @@ func (s *Service) exportAuditLog(ctx context.Context, call api.Call, _ api.None)
 // auditLog is the audit log of an organization, or of the region.
 type auditLog struct {
 	view         *state.View
-	o            *state.Organization // nil for the region's log
-	deletedTeams map[string]string   // maps team IDs to names; see findDeletedTeamNames
-	oldest       *time.Time          // time of the oldest row; nil if the log is empty
-	answers      *accountAnswers     // nil until a row needs them
+	o            *state.Organization    // nil for the region's log
+	deletedTeams map[string]string      // maps team IDs to names; see findDeletedTeamNames
+	oldest       *time.Time             // time of the oldest row; nil if the log is empty
+	answers      *accountAnswers        // nil until a row needs them
+	mentions     map[string]api.Mention // the results of findMention; nil if they are not kept
 }
 
 // queryAuditLog returns the search for the audit rows that match a query and are older than a position.
@@ -101,7 +103,9 @@ func (s *Service) queryAuditLog(
 			return row.Event == event || strings.HasPrefix(row.Event, event+".")
 		}})
 	}
-	if words := directory.Fold(strings.TrimSpace(in.Search)); words != "" {
+	if key := directory.Fold(strings.TrimSpace(in.Search)); key != "" {
+		words := slices.Collect(directory.SearchWords(key))
+		log.mentions = make(map[string]api.Mention)
 		search.require(&q, rowFilter[*directory.AuditRow]{matches: func(row *directory.AuditRow) bool { return log.rowContains(row, words) }})
 	}
 	search.rows = find(q)
@@ -125,18 +129,26 @@ func (l *auditLog) newUserFilter(query string) rowFilter[*directory.AuditRow] {
 	})
 }
 
-// rowContains reports whether each word of the search key appears in a row's fields, in its changes, or in the names of the
-// resources that it mentions. The key must be case-folded.
-func (l *auditLog) rowContains(row *directory.AuditRow, key string) bool {
-	values := []string{row.Actor, row.OperatorName, row.Event, row.Subject, row.Detail, string(row.Organization)}
-	for _, c := range row.Changes {
-		values = append(values, c.Field, c.Old, c.New)
+// rowContains reports whether each case-folded word appears in a row's fields, in its changes, or in the names of the resources that it
+// mentions.
+func (l *auditLog) rowContains(row *directory.AuditRow, words []string) bool {
+	var mentions []api.Mention // nil until a word needs them
+	for _, word := range words {
+		hasWord := func(texts ...string) bool {
+			return slices.ContainsFunc(texts, func(text string) bool { return directory.ContainsIgnoringCase(text, word) })
+		}
+		if hasWord(row.Actor, row.OperatorName, row.Event, row.Subject, row.Detail, string(row.Organization), l.findAnsweredAddress(row)) ||
+			slices.ContainsFunc(row.Changes, func(c directory.AuditChange) bool { return hasWord(c.Field, c.Old, c.New) }) {
+			continue
+		}
+		if mentions == nil {
+			mentions = l.resolveMentions(row)
+		}
+		if !slices.ContainsFunc(mentions, func(m api.Mention) bool { return hasWord(m.Name) }) {
+			return false
+		}
 	}
-	for _, m := range l.resolveMentions(row) {
-		values = append(values, m.Name)
-	}
-	values = append(values, l.findAnsweredAddress(row))
-	return directory.ContainsWords(key, collections.Map(values, directory.Fold)...)
+	return true
 }
 
 func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
@@ -171,7 +183,7 @@ func (l *auditLog) toAPIRow(row *directory.AuditRow) api.AuditRow {
 // resolveMentions looks up the resources whose IDs appear in a row.
 func (l *auditLog) resolveMentions(row *directory.AuditRow) []api.Mention {
 	if l.o != nil {
-		return resolveOrganizationMentions(l.view, l.o, row, l.deletedTeams)
+		return l.resolveOrganizationMentions(row)
 	}
 	mentions := []api.Mention{}
 	actor := directory.ParseActor(row.Actor).ID
@@ -203,12 +215,11 @@ func findDeletedTeamNames(o *state.Organization) map[string]string {
 }
 
 // resolveOrganizationMentions looks up the resources whose IDs appear in an organization's audit row.
-func resolveOrganizationMentions(
-	view *state.View, o *state.Organization, row *directory.AuditRow, deletedTeams map[string]string,
-) []api.Mention {
+func (l *auditLog) resolveOrganizationMentions(row *directory.AuditRow) []api.Mention {
 	mentions := []api.Mention{}
-	if seq, err := strconv.ParseUint(row.Subject, 10, 64); err == nil && strings.HasPrefix(row.Event, "loss.") {
-		if _, ok := o.Loss(seq); ok {
+	if strings.HasPrefix(row.Event, "loss.") {
+		seq, err := strconv.ParseUint(row.Subject, 10, 64)
+		if _, ok := l.o.Loss(seq); ok && err == nil {
 			mentions = append(mentions, api.Mention{ID: row.Subject, Kind: "loss"})
 		}
 	}
@@ -218,21 +229,39 @@ func resolveOrganizationMentions(
 		case "key_created_by", "team":
 			values = append(values, change.New)
 		case "forbidden_applications":
-			mentions = append(mentions, mentionApplications(view, o, change.Old+", "+change.New)...)
+			mentions = append(mentions, mentionApplications(l.view, l.o, change.Old+", "+change.New)...)
 		}
 	}
 	for _, text := range values {
-		for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,:", r) }) {
-			if kind, name := lookupKindAndName(view, o, word); kind != "" {
-				mentions = append(mentions, api.Mention{ID: word, Kind: kind, Name: name})
-			} else if name, ok := deletedTeams[word]; ok {
-				mentions = append(mentions, api.Mention{ID: word, Kind: "deleted_team", Name: name})
-			} else if former, ok := o.RetiredCredentialByID(word); ok && former.Name != row.Detail { // The entry does not name it itself.
+		for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ' ' || r == ',' || r == ':' }) {
+			if mention := l.findMention(word); mention.Kind != "" {
+				mentions = append(mentions, mention)
+			} else if former, ok := l.o.RetiredCredentialByID(word); ok && former.Name != row.Detail { // The entry does not name it itself.
 				mentions = append(mentions, api.Mention{ID: word, Kind: kindOfFormerCredential(former), Name: former.Name})
 			}
 		}
 	}
 	return mentions
+}
+
+// maxKeptMentions limits the memory of a search, which can read millions of rows.
+const maxKeptMentions = 4096
+
+// findMention returns the resource or the deleted team whose ID is the word. The kind is empty if there is none. Most words recur, and
+// are no ID, which takes a dozen lookups to find out. A user is found by the first, and so is not kept.
+func (l *auditLog) findMention(word string) api.Mention {
+	if mention, ok := l.mentions[word]; ok {
+		return mention
+	}
+	mention := api.Mention{ID: word}
+	mention.Kind, mention.Name = lookupKindAndName(l.view, l.o, word)
+	if name, ok := l.deletedTeams[word]; ok && mention.Kind == "" {
+		mention.Kind, mention.Name = "deleted_team", name
+	}
+	if l.mentions != nil && len(l.mentions) < maxKeptMentions && mention.Kind != "user" {
+		l.mentions[word] = mention
+	}
+	return mention
 }
 
 // mentionApplications names only the applications that the organization may use, because the others are not its business.

@@ -85,18 +85,47 @@ func (q question) onlyCandidate(o *state.Organization) *directory.User {
 }
 
 // listQuestions returns the open questions, oldest first. With a user's ID, it returns only those that have the user as a candidate.
-func listQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
+func (s *Service) listQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
+	if only == "" {
+		all = collections.Map(s.openHolds.list(view, o), newHoldQuestion)
+	} else {
+		all = selectOpenHolds(view, o, func(hold *directory.Hold) bool { return slices.Contains(hold.Candidates, only) })
+	}
+	return sortQuestions(append(all, selectUserQuestions(o, func(user *directory.User) bool { return only == "" || user.ID == only })...))
+}
+
+// selectOpenHolds tests each hold before it runs the rules, which take much longer.
+func selectOpenHolds(view *state.View, o *state.Organization, isWanted func(*directory.Hold) bool) (open []question) {
 	for hold := range o.Holds() {
-		if (only == "" || slices.Contains(hold.Candidates, only)) && match.IsOpen(view, o, hold) {
-			all = append(all, newHoldQuestion(hold))
+		if isWanted(hold) && match.IsOpen(view, o, hold) {
+			open = append(open, newHoldQuestion(hold))
 		}
 	}
+	return open
+}
+
+func selectUserQuestions(o *state.Organization, isWanted func(*directory.User) bool) (open []question) {
 	for user := range o.UnconfirmedUsers() {
-		if only == "" || user.ID == only {
-			all = append(all, newUserQuestion(o, user))
+		if isWanted(user) {
+			open = append(open, newUserQuestion(o, user))
 		}
 	}
-	return sortQuestions(all)
+	return open
+}
+
+// findQuestionByReference returns the oldest open question with a normalized reference.
+func findQuestionByReference(view *state.View, o *state.Organization, reference string) (question, bool) {
+	if len(reference) != match.ReferenceLength {
+		return question{}, false
+	}
+	shown := match.FormatReference(reference)
+	found := slices.Concat(
+		selectOpenHolds(view, o, func(hold *directory.Hold) bool { return match.AccountReference(&hold.HeldAccount) == shown }),
+		selectUserQuestions(o, func(user *directory.User) bool { return match.UserReference(user) == shown }))
+	if len(found) == 0 {
+		return question{}, false
+	}
+	return sortQuestions(found)[0], true
 }
 
 func sortQuestions(all []question) []question {
@@ -118,12 +147,8 @@ func findQuestion(view *state.View, o *state.Organization, id string) (question,
 			return q, nil
 		}
 	}
-	if reference := normalizeReference(id); len(reference) == match.ReferenceLength {
-		for _, q := range listQuestions(view, o, "") {
-			if normalizeReference(q.reference()) == reference {
-				return q, nil
-			}
-		}
+	if q, ok := findQuestionByReference(view, o, normalizeReference(id)); ok {
+		return q, nil
 	}
 	return question{}, directory.Errorf(directory.KindNotFound, "", "held sign-in %q not found; it may have been answered, or have expired", id)
 }
@@ -137,7 +162,7 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	if err != nil {
 		return api.Holds{}, err
 	}
-	list := listQuestions
+	list := s.listQuestions
 	if in.Cause == directory.HoldTwin.String() {
 		list = listTwinQuestions
 	}

@@ -10,13 +10,13 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/internal/collections"
 	"domicile/oidc/match"
 	"domicile/service/paging"
 )
 
-// maxCheckedLinks limits the work for one page of suspect links. Few links are suspect, so a page could otherwise take a scan of
-// the whole region.
-const maxCheckedLinks = 100_000
+// maxCheckedLinks limits the work for one page of suspect links. Each check runs the rules of a sign-in, and few links are suspect.
+const maxCheckedLinks = 500
 
 // listSuspectLinks returns a page of an organization's links that look wrong.
 func (s *Service) listSuspectLinks(ctx context.Context, call api.Call, in api.Paging) (api.SuspectLinks, error) {
@@ -24,7 +24,9 @@ func (s *Service) listSuspectLinks(ctx context.Context, call api.Call, in api.Pa
 	if err != nil {
 		return api.SuspectLinks{}, err
 	}
-	return findSuspectLinks(view, slices.Values([]*state.Organization{o}), in)
+	return findSuspectLinks(view, in, func(from directory.OrganizationID) iter.Seq[*state.Organization] {
+		return collections.Filter(slices.Values([]*state.Organization{o}), func(o *state.Organization) bool { return o.Record().ID >= from })
+	})
 }
 
 // listAllSuspectLinks is like listSuspectLinks, but for all organizations.
@@ -33,12 +35,15 @@ func (s *Service) listAllSuspectLinks(ctx context.Context, _ api.Call, in api.Pa
 	if err != nil {
 		return api.SuspectLinks{}, err
 	}
-	return findSuspectLinks(view, view.Organizations(), in)
+	return findSuspectLinks(view, in, func(from directory.OrganizationID) iter.Seq[*state.Organization] {
+		return view.SelectOrganizations(from, func(summary state.Summary) bool { return summary.Users > 0 })
+	})
 }
 
-// findSuspectLinks checks links until the page is full or maxCheckedLinks is reached. The organizations must be sorted by ID.
+// findSuspectLinks checks links until the page is full or maxCheckedLinks is reached. The organizations must be sorted by ID, and start
+// at the given one.
 func findSuspectLinks(
-	view *state.View, organizations iter.Seq[*state.Organization], in api.Paging,
+	view *state.View, in api.Paging, organizationsFrom func(directory.OrganizationID) iter.Seq[*state.Organization],
 ) (page api.SuspectLinks, _ error) {
 	size, after, err := paging.Parse(in)
 	if err != nil {
@@ -49,14 +54,14 @@ func findSuspectLinks(
 		return page, paging.InvalidTokenError()
 	}
 	checked := 0
-	for o := range organizations {
-		id := string(o.Record().ID)
-		if id < last[0] {
-			continue
+	for o := range organizationsFrom(directory.OrganizationID(last[0])) {
+		id, links := string(o.Record().ID), o.Links()
+		if id == last[0] {
+			links = o.LinksFrom(directory.ConnectionID(last[1]), last[2], last[3])
 		}
 		checker := match.NewLinkChecker(view, o)
-		for link := range o.Links() {
-			if id == last[0] && slices.Compare(linkIDParts(link), last[1:]) <= 0 {
+		for link := range links {
+			if id == last[0] && slices.Equal(linkIDParts(link), last[1:]) {
 				continue
 			}
 			if finding := checker.Check(link); finding.Suspicion != "" {

@@ -21,8 +21,8 @@ import (
 type userMatcher struct {
 	o     *state.Organization
 	query string
-	key   string                        // case-folded query
-	cache map[directory.ResourceID]bool // cached results, keyed by user ID
+	key   string   // case-folded query
+	words []string // the words of key
 }
 
 func newUserMatcher(o *state.Organization, query string) *userMatcher {
@@ -31,67 +31,80 @@ func newUserMatcher(o *state.Organization, query string) *userMatcher {
 		// normalize email addresses such as kim@bücher.example
 		query = address
 	}
-	return &userMatcher{o, query, directory.Fold(query), make(map[directory.ResourceID]bool)}
+	key := directory.Fold(query)
+	return &userMatcher{o, query, key, slices.Collect(directory.SearchWords(key))}
 }
 
-// matchesExactly reports whether the query equals the user's ID, name or email address, or any of the given names,
-// which come from the log row.
-func (m *userMatcher) matchesExactly(id directory.ResourceID, names ...string) bool {
-	if id != "" && string(id) == m.query {
-		return true
+// matchExactly returns a test for whether the query equals a user's ID, name or email address, or a name in a log row. It also returns
+// the keys of the rows that may pass, or nil.
+func (m *userMatcher) matchExactly() (userTest, []state.LogKey) {
+	candidates := []iter.Seq[*directory.User]{m.o.UsersWithAddress(m.key), m.o.UsersByDisplayName(m.key)}
+	if m.key == "" { // It matches every user without a display name.
+		candidates = []iter.Seq[*directory.User]{m.o.AllUsers()}
 	}
-	for _, name := range names {
-		if name != "" && directory.Fold(name) == m.key {
-			return true
-		}
+	keys := append(state.NameKeys(m.key), state.NameKeys(m.query)...)
+	if user := m.o.UserIncludingDeleted(directory.ResourceID(m.query)); user != nil {
+		keys = append(keys, state.UserKeys(user)...)
 	}
-	return m.matchesWithCache(id, m.hasName)
+	isMatch, keys := m.resolveUsers(keys, m.hasName, candidates...)
+	return func(id directory.ResourceID, names ...string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return name != "" && m.isKey(name) }) ||
+			id != "" && (string(id) == m.query || isMatch(id))
+	}, keys
+}
+
+// matchPartially is like matchExactly, for the names and email addresses that contain the words of the query.
+func (m *userMatcher) matchPartially() (userTest, []state.LogKey) {
+	isMatch, keys := m.resolveUsers([]state.LogKey{state.AnyNameKey}, m.hasPartOfName, m.o.SearchUsers(m.key, 0))
+	if len(m.words) == 0 { // A query without words also matches the rows that have no name.
+		keys = nil
+	}
+	return func(id directory.ResourceID, names ...string) bool {
+		return slices.ContainsFunc(names, m.hasWords) || id != "" && isMatch(id)
+	}, keys
 }
 
 func (m *userMatcher) hasName(user *directory.User) bool {
-	return user.UserNameKey == m.key || directory.Fold(user.DisplayName) == m.key || slices.Contains(user.Emails, m.key)
+	return user.UserNameKey == m.key || m.isKey(user.DisplayName) || slices.Contains(user.Emails, m.key)
+}
+
+// isKey reports whether a name is the query, ignoring case. It compares the lengths first, because folding allocates memory.
+func (m *userMatcher) isKey(name string) bool {
+	return (len(name) == len(m.key) || !directory.IsASCII(name)) && directory.Fold(name) == m.key
 }
 
 func (m *userMatcher) hasPartOfName(user *directory.User) bool { return user.MatchesSearch(m.key) }
 
+func (m *userMatcher) hasWords(name string) bool {
+	return !slices.ContainsFunc(m.words, func(word string) bool { return !directory.ContainsIgnoringCase(name, word) })
+}
+
 // maxUserKeys is the number of keys above which testing the filters of segments saves no time.
 const maxUserKeys = 768
 
-// addUserKeys adds the keys of the existing and deleted users that match. It returns nil if there are too many.
-func (m *userMatcher) addUserKeys(keys []state.LogKey, matches func(*directory.User) bool) []state.LogKey {
+// resolveUsers finds the users that match among the candidates and the deleted users. It returns a test for their IDs, and adds their
+// keys. If they are too many, it returns no keys, and the test looks up the users of the rows instead.
+func (m *userMatcher) resolveUsers(
+	keys []state.LogKey, matches func(*directory.User) bool, candidates ...iter.Seq[*directory.User],
+) (func(directory.ResourceID) bool, []state.LogKey) {
+	isMatch := make(map[directory.ResourceID]bool)
+	lookUp := func(id directory.ResourceID) bool {
+		if _, isKnown := isMatch[id]; !isKnown {
+			user := m.o.UserIncludingDeleted(id)
+			isMatch[id] = user != nil && matches(user)
+		}
+		return isMatch[id]
+	}
 	deleted := collections.MapSeq(m.o.DeletedUsers(), func(d *directory.DeletedUser) *directory.User { return d.User })
-	for _, users := range []iter.Seq[*directory.User]{m.o.AllUsers(), deleted} {
+	for _, users := range append(candidates, deleted) {
 		for user := range collections.Filter(users, matches) {
+			isMatch[user.ID] = true
 			if keys = append(keys, state.UserKeys(user)...); len(keys) > maxUserKeys {
-				return nil
+				return lookUp, nil
 			}
 		}
 	}
-	return keys
-}
-
-// matchesPartially reports whether the user's name or email address contains the words of the query.
-func (m *userMatcher) matchesPartially(id directory.ResourceID, names ...string) bool {
-	for _, name := range names {
-		if directory.ContainsWords(m.key, directory.Fold(name)) {
-			return true
-		}
-	}
-	return m.matchesWithCache(id, m.hasPartOfName)
-}
-
-// matchesWithCache applies a predicate to the user with the given ID and caches the result.
-func (m *userMatcher) matchesWithCache(id directory.ResourceID, matches func(*directory.User) bool) bool {
-	if id == "" {
-		return false
-	}
-	found, cached := m.cache[id]
-	if !cached {
-		user := m.o.UserIncludingDeleted(id)
-		found = user != nil && matches(user)
-		m.cache[id] = found
-	}
-	return found
+	return func(id directory.ResourceID) bool { return isMatch[id] }, keys
 }
 
 // rowFilter selects rows of a log.
@@ -109,21 +122,13 @@ func newUserRowFilter[T any](
 	o *state.Organization, query string, find func(state.LogQuery) iter.Seq[T], refersTo func(T, userTest) bool,
 ) rowFilter[T] {
 	m := newUserMatcher(o, query)
-	keys := m.addUserKeys(append(state.NameKeys(m.key), state.NameKeys(m.query)...), m.hasName)
-	if user := o.UserIncludingDeleted(directory.ResourceID(m.query)); user != nil && keys != nil {
-		keys = append(keys, state.UserKeys(user)...)
-	}
-	exact := func(row T) bool { return refersTo(row, m.matchesExactly) }
+	isExact, keys := m.matchExactly()
+	exact := func(row T) bool { return refersTo(row, isExact) }
 	for range collections.Filter(find(state.LogQuery{Keys: keys}), exact) {
 		return rowFilter[T]{keys, exact}
 	}
-	m = newUserMatcher(o, query)
-	if directory.ContainsWords(m.key, "") { // A query without words also matches the rows that have no name.
-		keys = nil
-	} else {
-		keys = m.addUserKeys([]state.LogKey{state.AnyNameKey}, m.hasPartOfName)
-	}
-	return rowFilter[T]{keys, func(row T) bool { return refersTo(row, m.matchesPartially) }}
+	isPartial, keys := m.matchPartially()
+	return rowFilter[T]{keys, func(row T) bool { return refersTo(row, isPartial) }}
 }
 
 // logSearch holds the rows of a log that may match a query, and the tests that they must pass.

@@ -80,6 +80,7 @@ type Service struct {
 	formSecrets *seal.Box  // seals secrets entered in forms
 	cookies     *seal.Box  // seals the session cookies for console links and setup links
 	backupMu    sync.Mutex // held while a backup is being written
+	openHolds   openHoldCache
 
 	operations map[string]api.Handler // keyed by operation ID
 }
@@ -113,7 +114,7 @@ func New(deps Deps) (*Service, error) {
 			Ledger: client,
 			Events: feed,
 			Mentions: func(view *state.View, o *state.Organization, row *directory.AuditRow) []api.Mention {
-				return resolveOrganizationMentions(view, o, row, nil)
+				return (&auditLog{view: view, o: o}).resolveMentions(row)
 			},
 			Keyring:  deps.Keyring,
 			Identity: deps.Identity,

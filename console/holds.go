@@ -209,6 +209,7 @@ const (
 )
 
 func showHolds(req *Request) (any, error) {
+	req = req.withSharedView() // The lists of one view decide each hold only once.
 	selected := req.Query.Get("cause")
 	summary, err := runOpWithForm(req, api.Do.ListHolds, url.Values{"cause": {selected}, "page_size": {"1"}})
 	if err != nil {
@@ -251,8 +252,23 @@ func (l *holdList) loadRefusedAccounts(req *Request) error {
 	return err
 }
 
-// listHeldAccounts returns the questions about accounts, or none if the caller may not see them. With a user's ID, it returns only
-// that user's. It leaves out the questions about users, because their number has no limit.
+// findHoldsOf returns the open questions about the accounts of some sign-ins, or none if the caller may not see them.
+func findHoldsOf(req *Request, rows []signInRow) (open []holdView, err error) {
+	for _, id := range collections.Distinct(collections.Map(rows, func(row signInRow) string { return row.Hold })) {
+		if id == "" || !api.Do.GetHold.Allows(req.Caller) {
+			continue
+		}
+		switch hold, err := runOp(req, api.Do.GetHold, api.None{}, id); {
+		case err == nil:
+			open = append(open, req.newHoldView(hold))
+		case directory.KindOf(err) != directory.KindNotFound:
+			return nil, err
+		}
+	}
+	return open, nil
+}
+
+// listHeldAccounts returns the questions about accounts that have a user as a candidate, or none if the caller may not see them.
 func listHeldAccounts(req *Request, user string) (all []holdView, err error) {
 	if !api.Do.ListHolds.Allows(req.Caller) {
 		return nil, nil

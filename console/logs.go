@@ -400,7 +400,8 @@ func (req *Request) moveReferenceToItsFilter() url.Values {
 // explainSignIns adds the open questions and the missing domains to the refusals that they explain.
 func (req *Request) explainSignIns(rows []signInRow) error {
 	if slices.ContainsFunc(rows, signInRow.IsHeld) {
-		holds, err := listHeldAccounts(req, "")
+		req = req.withSharedView()
+		holds, err := findHoldsOf(req, rows)
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"bytes"
 	"cmp"
 	"iter"
 	"slices"
@@ -72,6 +73,24 @@ func keepAlphanumeric(text string) string {
 // case-folded.
 func ContainsSpelling(text, part string) bool {
 	return strings.Contains(text, part) || !IsASCII(text) && strings.Contains(ExpandSpellings(text), part)
+}
+
+// ContainsIgnoringCase is ContainsSpelling for a text that is not case-folded. A search calls it for every row, so it allocates no
+// memory for most texts.
+func ContainsIgnoringCase(text, part string) bool {
+	var folded [128]byte
+	if len(text) > len(folded) || !IsASCII(text) {
+		return ContainsSpelling(Fold(text), part)
+	}
+	if len(text) < len(part) {
+		return false
+	}
+	for i := range len(text) {
+		if folded[i] = text[i]; 'A' <= text[i] && text[i] <= 'Z' {
+			folded[i] += 'a' - 'A'
+		}
+	}
+	return bytes.Contains(folded[:len(text)], []byte(part))
 }
 
 // These limits bound the cost of a search, which compares each word with each row of a list or log.

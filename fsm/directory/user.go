@@ -72,7 +72,7 @@ func (u *User) PersonalName() string {
 // address. See ContainsWords.
 func (u *User) MatchesSearch(query string) bool {
 	for word := range SearchWords(query) {
-		if !ContainsSpelling(u.UserNameKey, word) && !ContainsSpelling(Fold(u.DisplayName), word) &&
+		if !ContainsSpelling(u.UserNameKey, word) && !ContainsIgnoringCase(u.DisplayName, word) &&
 			!slices.ContainsFunc(u.Emails, func(email string) bool { return ContainsSpelling(email, word) }) {
 			return false
 		}

@@ -142,6 +142,21 @@ func (o *Organization) SortedUsers(scan UserScan) iter.Seq[*directory.User] {
 	}
 }
 
+// UsersByDisplayName iterates over the users with the given case-folded display name, which must not be empty.
+func (o *Organization) UsersByDisplayName(folded string) iter.Seq[*directory.User] {
+	return func(yield func(*directory.User) bool) {
+		key := directory.StripDiacritics(folded)
+		for row := range tree.From(o.sorted, sortedName{name: key}) {
+			if row.name != key {
+				return
+			}
+			if user, ok := o.UserByNumber(row.number); ok && directory.Fold(user.DisplayName) == folded && !yield(user) {
+				return
+			}
+		}
+	}
+}
+
 // NewSearchFilter returns a test that is true for the number of every user that SearchUsers finds, and for few others.
 func (o *Organization) NewSearchFilter(query string) func(directory.Number) bool {
 	var bits []uint64

@@ -110,7 +110,11 @@ var referenceEncoding = base32.NewEncoding("0123456789ABCDEFGHJKMNPQRSTVWXYZ")
 
 func newReference(parts ...string) string {
 	sum := sha256.Sum256([]byte("reference\x00" + strings.Join(parts, "\x00")))
-	code := referenceEncoding.EncodeToString(sum[:5])
+	return FormatReference(referenceEncoding.EncodeToString(sum[:5]))
+}
+
+// FormatReference adds the hyphen to a code of ReferenceLength characters.
+func FormatReference(code string) string {
 	return code[:ReferenceLength/2] + "-" + code[ReferenceLength/2:]
 }
 

@@ -282,6 +282,9 @@ func (c *LinkChecker) haveAllIDsChanged(connection *directory.Connection) bool {
 	const minChanged = 3 // fewer could all be mistakes
 	changed, kept := 0, 0
 	for link := range c.o.LinksAt(connection.ID) {
+		if link.Evidence != directory.EvidenceUnknown { // hasComparableID is false for it, so its user need not be read.
+			continue
+		}
 		if user, _ := c.o.User(link.User); hasNewID(connection, user, link) {
 			changed++
 		} else if hasComparableID(connection, user, link) {
