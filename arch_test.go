@@ -140,6 +140,7 @@ var libraries = []struct {
 	{"github.com/gin-gonic/gin", []string{"httpapi", "httpapi/..."}, "only httpapi handles HTTP routing"},
 	{"github.com/hashicorp/raft", []string{"fsm", "cluster", "cluster/peer", "cluster/raftfix", "cluster/storage"}, "raft stays behind the Proposer"},
 	{"github.com/hashicorp/raft-boltdb", []string{"cluster/storage"}, "only one package accesses the log files"},
+	{"github.com/hashicorp/go-msgpack", []string{"cluster/storage"}, "only one package accesses the log files"},
 	{"go.etcd.io/bbolt", []string{"cluster/storage"}, "only one package accesses the log files"},
 	{"github.com/minio/minio-go", []string{"cluster/backup"}, "only one package accesses buckets"},
 	{"github.com/jackc/pgx", []string{"cmd/domicile/mirror"}, "only the mirror uses a database; nodes never write to one"},

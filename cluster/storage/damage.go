@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"syscall"
 
 	"github.com/hashicorp/raft"
@@ -69,8 +70,9 @@ func checkMetaPages(path string, pageSize int) error {
 	return nil
 }
 
-// checkIntact reads every entry, and compares the log and the term with the entry that the node knew to be committed.
-func checkIntact(config Config, log raft.LogStore, stable raft.StableStore, newest *raft.SnapshotMeta) error {
+// checkIntact compares the log and the term with the entry that the node knew to be committed. It then reads every entry that is not
+// among the sorted indexes of those known to be intact.
+func checkIntact(config Config, log raft.LogStore, stable raft.StableStore, newest *raft.SnapshotMeta, intact []uint64) error {
 	path := filepath.Join(config.Dir, boltFile)
 	first, firstErr := log.FirstIndex()
 	last, lastErr := log.LastIndex()
@@ -94,6 +96,9 @@ func checkIntact(config Config, log raft.LogStore, stable raft.StableStore, newe
 		return &DamageError{path, fmt.Errorf("it has term %d, but this node has reached term %d", term, committed.Term)}
 	}
 	for index := max(first, 1); index <= last; index++ {
+		if _, isKnown := slices.BinarySearch(intact, index); isKnown {
+			continue
+		}
 		switch err := log.GetLog(index, new(raft.Log)); {
 		case err == nil, index <= covered && (errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, seal.ErrUnknownKey)):
 		case errors.Is(err, seal.ErrUnknownKey):

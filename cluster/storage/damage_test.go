@@ -15,10 +15,9 @@ import (
 )
 
 func (f *fixture) openForNode(committed Position) (*Storage, error) {
-	return Open(Config{
-		ForNode: true, Committed: committed, Dir: f.dir, Keyring: f.ring, Identity: f.id, OnStall: f.onStall, Stall: f.stall,
-		OnFailure: func(string, error) {}, Logger: slog.New(slog.NewTextHandler(f.log, nil)), Settings: f.settings,
-	})
+	config := f.nodeConfig()
+	config.Committed = committed
+	return Open(config)
 }
 
 // storeTerm writes entries of term 2, of which some span several pages, and returns the content of raft.db.

@@ -106,18 +106,19 @@ func (s *sealedLog) GetLog(index uint64, log *raft.Log) error {
 	if err := s.LogStore.GetLog(index, &entry); err != nil {
 		return err // do not wrap the error, because Raft compares it with raft.ErrLogNotFound using ==
 	}
-	if err := s.decryptEntry(index, &entry); err != nil {
+	if err := s.decryptEntry(index, &entry, nil); err != nil {
 		return fmt.Errorf("cannot decrypt log entry %d: %w", index, err)
 	}
 	*log = entry
 	return nil
 }
 
-func (s *sealedLog) decryptEntry(index uint64, entry *raft.Log) error {
+// decryptEntry replaces the sealed fields of an entry. It appends the data to buffer, which may be nil.
+func (s *sealedLog) decryptEntry(index uint64, entry *raft.Log, buffer []byte) error {
 	if entry.Index != index {
 		return fmt.Errorf("%w: the stored entry has index %d", seal.ErrNotAuthentic, entry.Index)
 	}
-	data, err := s.box.Open(nil, entry.Data, entryAAD(entry, entry.Extensions, false))
+	data, err := s.box.Open(buffer, entry.Data, entryAAD(entry, entry.Extensions, false))
 	if err != nil {
 		return err
 	}

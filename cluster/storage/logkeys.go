@@ -19,6 +19,9 @@ type logKeys struct {
 	stable map[string]bool
 	// runEnds has the last index of each run of consecutive log entries, in ascending order.
 	runEnds []uint64
+	// intact has the indexes of the entries that were decrypted, in ascending order. It is empty unless Config.ForNode is set. Whether
+	// another entry counts as damage depends on the snapshot, and on the repairs that follow from it.
+	intact []uint64
 }
 
 // readLogKeys reads raft.db directly, because raft-boltdb cannot list keys. The file must not be open.
@@ -40,7 +43,7 @@ func readLogKeys(config Config) (logKeys, error) {
 			return explainOpenError(path, err)
 		}
 		defer db.Close()
-		if err := db.View(func(tx *bbolt.Tx) error { return keys.read(tx, file.Size()) }); err != nil {
+		if err := db.View(func(tx *bbolt.Tx) error { return keys.read(config, tx, file.Size()) }); err != nil {
 			return &DamageError{path, err}
 		}
 		if config.ForNode {
@@ -50,7 +53,7 @@ func readLogKeys(config Config) (logKeys, error) {
 	})
 }
 
-func (k *logKeys) read(tx *bbolt.Tx, fileSize int64) error {
+func (k *logKeys) read(config Config, tx *bbolt.Tx, fileSize int64) error {
 	if fileSize < tx.Size() {
 		return fmt.Errorf("it has %d of its %d bytes", fileSize, tx.Size())
 	}
@@ -58,7 +61,18 @@ func (k *logKeys) read(tx *bbolt.Tx, fileSize int64) error {
 	if err := forEachKey(tx.Bucket([]byte("conf")), func(key []byte) { k.stable[string(key)] = true }); err != nil {
 		return err
 	}
-	return forEachKey(tx.Bucket([]byte("logs")), k.addEntry)
+	logs, verifier := tx.Bucket([]byte("logs")), newEntryVerifier(config)
+	return forEachKey(logs, func(key []byte) {
+		if len(key) != 8 {
+			return
+		}
+		index := binary.BigEndian.Uint64(key)
+		k.addEntry(index)
+		// The cursor has the value too, but only a lookup follows the keys of the branch pages, as Raft's reads will.
+		if config.ForNode && verifier.isIntact(index, logs.Get(key)) {
+			k.intact = append(k.intact, index)
+		}
+	})
 }
 
 func forEachKey(bucket *bbolt.Bucket, visit func(key []byte)) error {
@@ -77,11 +91,7 @@ func forEachKey(bucket *bbolt.Bucket, visit func(key []byte)) error {
 	return nil
 }
 
-func (k *logKeys) addEntry(key []byte) {
-	if len(key) != 8 {
-		return
-	}
-	index := binary.BigEndian.Uint64(key)
+func (k *logKeys) addEntry(index uint64) {
 	if n := len(k.runEnds); n > 0 && k.runEnds[n-1] == index-1 {
 		k.runEnds[n-1] = index
 	} else {

@@ -1,12 +1,14 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -179,12 +181,13 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 	if restore == nil {
 		restore = func(io.Reader) error { return nil }
 	}
+	var keys logKeys
+	var logErr error
+	var reading sync.WaitGroup
+	reading.Go(func() { keys, logErr = readLogKeys(config) }) // It only reads, so a rejected snapshot leaves raft.db as it was.
 	newest, err := snapshots.readNewest(restore)
-	if err != nil {
-		return nil, err
-	}
-	keys, err := readLogKeys(config)
-	if err != nil {
+	reading.Wait()
+	if err := cmp.Or(err, logErr); err != nil {
 		return nil, err
 	}
 	s.bolt, err = openLogFile(config, keys.stable)
@@ -202,7 +205,7 @@ func (s *Storage) openStores(config Config) (*sealedSnapshots, error) {
 		if err := checkNoGap(config.Dir, s.bolt, keys.runEnds, newest); err != nil || !config.ForNode {
 			return err
 		}
-		return checkIntact(config, newSealedLog(s.bolt, config.Keyring, config.Identity, nil, nil), s.bolt, newest)
+		return checkIntact(config, newSealedLog(s.bolt, config.Keyring, config.Identity, nil, nil), s.bolt, newest, keys.intact)
 	})
 }
 
