@@ -47,10 +47,11 @@ func Post(
 		}
 		return Response{}, err
 	}
+	// The body of a success must not delay the next event. net/http briefly drains it in the background, to reuse the connection.
 	defer response.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(response.Body, 64<<10)) // Reading a success's body too lets the connection be reused.
 	result := Response{Status: response.StatusCode, RetryAfter: parseRetryAfter(response.Header, now), Location: redirectTarget(response)}
 	if response.StatusCode >= http.StatusBadRequest {
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 		result.ErrorCode = parseErrorCode(body)
 	}
 	return result, nil

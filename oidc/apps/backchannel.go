@@ -3,7 +3,6 @@ package apps
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -79,8 +78,7 @@ func (s *Service) DeliverLogout(ctx context.Context, message *directory.Message)
 	if err != nil {
 		return fmt.Errorf("application %s: %w", message.Application, err)
 	}
-	defer resp.Body.Close()
-	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10) // drain the body so that the connection can be reused
+	_ = resp.Body.Close() // The status suffices. net/http briefly drains the body in the background, to reuse the connection.
 	switch status := resp.StatusCode; {
 	case status/100 == 2:
 		return nil
