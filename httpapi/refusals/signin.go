@@ -101,7 +101,7 @@ func SignInPage(refusal *oidc.Refusal) Page {
 		})
 	case refusal.Reason == oidc.ReasonNoCookies:
 		return NoCookiesPage()
-	case refusal.Reason == oidc.ReasonProviderDown:
+	case refusal.Reason == oidc.ReasonProviderDown || refusal.Reason == oidc.ReasonProviderBusy:
 		return Page{http.StatusServiceUnavailable, ui.Message{
 			Tone: ui.ToneTrouble, Heading: "Your identity provider is not responding",
 			Text:   "We could not reach your organization’s identity provider.",

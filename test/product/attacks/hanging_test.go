@@ -76,7 +76,9 @@ func TestAttack41_isolatesSlowIdentityProvider(t *testing.T) {
 				})
 			}
 			for range excessSignIns {
-				if a := <-finished; a.Code != http.StatusServiceUnavailable || a.Header().Get("Retry-After") == "" {
+				a := <-finished
+				namesProvider := strings.Contains(a.Body.String(), "Your identity provider is not responding")
+				if a.Code != http.StatusServiceUnavailable || a.Header().Get("Retry-After") == "" || !namesProvider {
 					t.Errorf("sign-in above the limit: %d %s", a.Code, a.Body)
 				}
 			}
