@@ -20,7 +20,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string) error {
 		}
 		cmd.PrintErrln("\n" + ErrorMessage(unknown)) // A request for help succeeds, with the help of the parent command.
 	}
-	return err
+	return adviseRunningAgain(cmd, err)
 }
 
 // legacyID matches an ID that starts with a hyphen. Older IDs were 32 arbitrary bytes encoded in base64url, so one in

@@ -184,7 +184,7 @@ func (c *client) callOnce(ctx context.Context, method, path string, in, out any)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return fmt.Errorf("cannot read the response: %w", err)
+		return unreadResponseError{err}
 	}
 	if resp.StatusCode >= http.StatusMultipleChoices {
 		return parseErrorResponse(resp, body)
@@ -233,7 +233,7 @@ func (c *client) openStreamOnce(ctx context.Context, method, path string, in any
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the response: %w", err)
+		return nil, unreadResponseError{err}
 	}
 	return nil, parseErrorResponse(resp, body)
 }
@@ -284,11 +284,26 @@ func listAll[T any](ctx context.Context, c *client, path, field string, query ur
 	return all, nil
 }
 
+// unreadResponseError means that the connection failed after the response had begun.
+type unreadResponseError struct{ cause error }
+
+func (e unreadResponseError) Error() string { return "cannot read the response: " + e.cause.Error() }
+func (e unreadResponseError) Unwrap() error { return e.cause }
+
+// unexpectedResponseError is an error response that is not in the API's format.
+type unexpectedResponseError struct {
+	host, status string
+	code         int
+}
+
+func (e *unexpectedResponseError) Error() string {
+	return fmt.Sprintf("unexpected response from %s (%s); check that the URL points to a Domicile region", e.host, e.status)
+}
+
 func parseErrorResponse(resp *http.Response, body []byte) error {
 	var e apiError
 	if json.Unmarshal(body, &e) != nil || e.Status == 0 {
-		return fmt.Errorf("unexpected response from %s (%s); check that the URL points to a Domicile region",
-			resp.Request.URL.Host, resp.Status)
+		return &unexpectedResponseError{resp.Request.URL.Host, resp.Status, resp.StatusCode}
 	}
 	if seconds, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil {
 		e.retryAfter = time.Duration(seconds) * time.Second

@@ -66,7 +66,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 	var runErr error
 	for _, o := range plan.Organizations {
 		if err := r.importOrganization(o); err != nil {
-			runErr = fmt.Errorf("the import stopped at %s (run it again to continue): %w", o.Description, err)
+			runErr = fmt.Errorf("the import stopped at %s: %w", o.Description, err)
 			break
 		}
 	}

@@ -117,7 +117,7 @@ func (o *orgTransfer) move(ctx context.Context) error {
 	start := time.Now()
 	arrival, err := o.freezeAndCutOver(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization has not reached the destination cluster, run 'domicile move discard %[2]s' there, and then 'domicile move unfreeze %[2]s'", err, o.id)
+		return advisedError{fmt.Errorf("%w\nThe organization may still be frozen. Run this command again to resume the move. Alternatively, if the organization has not reached the destination cluster, run 'domicile move discard %[2]s' there, and then 'domicile move unfreeze %[2]s'", err, o.id)}
 	}
 	o.cmd.PrintErrf("Move complete; the last step took %.1f s\n", time.Since(start).Seconds())
 	return o.printImportResult(o.cmd, &arrival)
