@@ -193,6 +193,7 @@ func runBenchmarks(ctx context.Context, s settings) error {
 	}{
 		{[]string{distanceRow}, !s.skipBaselines, measureDistances},
 		{largeRowNames(), s.large > 0, measureLargeRegions},
+		{[]string{killedNodeRow}, s.large > 0, measureKilledNodes},
 		{isolationRowNames(), s.large > 0, measureIsolation},
 		{operationRowNames(), s.large > 0, measureOperations},
 		{previewRowNames(), s.large > 0, measurePreviews},

@@ -88,7 +88,7 @@ func printMachineInfo(w io.Writer) {
 // rowNames returns the names of all rows in report order.
 func rowNames() []string {
 	return slices.Concat(smallRowNames(), []string{distanceRow}, largeRowNames(), isolationRowNames(), operationRowNames(),
-		previewRowNames(),
+		previewRowNames(), []string{killedNodeRow},
 		modelRowNames(), entryRowNames(), crowdRowNames(), agentRowNames, []string{shippingCostRow, shippingRestoreRow})
 }
 

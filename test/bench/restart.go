@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
 	"time"
 
 	"domicile/internal/pause"
@@ -14,7 +15,10 @@ const (
 	restartTimeout = 20 * time.Minute
 	pollInterval   = 5 * time.Millisecond
 	restartRounds  = 3
+	startRounds    = 7
 )
+
+const killedNodeRow = "start of a killed node"
 
 // measureIdleRestarts restarts each region after it has finished its snapshots. Only one region runs at a time, and none is
 // running afterward.
@@ -32,13 +36,48 @@ func measureIdleRestarts(ctx context.Context, w io.Writer, all benchmarkTargets,
 		}
 	}
 	all.close()
-	return all.forEach(func(p *benchmarkTarget) error {
-		alone, err := measureSingleNodeStartup(ctx, p.Nodes[0])
-		if err == nil {
-			fmt.Fprintf(w, "%sone node killed and restarted alone: data loaded after %.2f s\n", p.label, alone.Seconds())
+	return nil
+}
+
+// measureStarts kills all regions, and records how long one node of each takes to load and check its data. No region is running
+// afterward.
+func measureStarts(ctx context.Context, w io.Writer, all benchmarkTargets, row string) error {
+	all.close()
+	for round := range startRounds {
+		if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error {
+			took, err := measureSingleNodeStartup(ctx, p.Nodes[0])
+			if err == nil {
+				p.recordCost(row, took.Seconds())
+				fmt.Fprintf(w, "%s%s: one node has loaded its data after %.2f s\n", p.label, row, took.Seconds())
+			}
+			return err
+		}); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// measureKilledNodes creates the large directory in a new region for each binary, and kills the region once it has a snapshot of
+// all users. Its log still has their entries.
+func measureKilledNodes(ctx context.Context, w io.Writer, s settings, dir string) error {
+	all, err := startBenchmarkTargets(ctx, s, filepath.Join(dir, "killed"), 100)
+	defer all.close()
+	if err != nil {
 		return err
-	})
+	}
+	defer all.printComparison(w)
+	fmt.Fprintf(w, "\nA node that was killed with %d users\n", s.large)
+	if err := all.forEach(func(p *benchmarkTarget) error {
+		// A busy node's last snapshot has a random age, and the entries after it are applied only once there is a leader.
+		if _, err := p.createUsers(s.large - len(p.users)); err != nil {
+			return err
+		}
+		return awaitSnapshots(ctx, p.Region, snapshotQuietTime)
+	}); err != nil {
+		return err
+	}
+	return measureStarts(ctx, w, all, killedNodeRow)
 }
 
 // measureRestart kills and restarts all nodes of a region, and records the time until the first acknowledged write.

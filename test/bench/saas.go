@@ -26,6 +26,7 @@ const (
 	modelCursor  = modelPrefix + "oldest cursor"
 	modelBackup  = modelPrefix + "backup"
 	modelRestart = modelPrefix + "restart"
+	modelStart   = modelPrefix + "start"
 )
 
 const (
@@ -59,7 +60,8 @@ func fixedPage(path string) func(*benchmarkTarget, int) string {
 }
 
 func modelRowNames() []string {
-	return slices.Concat([]string{modelMemory, modelCursor}, requestRowNames(modelPrefix, modelRequests), []string{modelBackup, modelRestart})
+	return slices.Concat([]string{modelMemory, modelCursor}, requestRowNames(modelPrefix, modelRequests),
+		[]string{modelBackup, modelRestart, modelStart})
 }
 
 // measureModel restores a region from the model for each release, and measures the selected rows.
@@ -137,10 +139,18 @@ func (all benchmarkTargets) measureModelRows(ctx context.Context, w io.Writer, s
 	if err := errors.Join(ifSelected(modelBackup, measureDiskUsage), ifSelected(modelMemory, printPeakMemory)); err != nil {
 		return err
 	}
-	if !s.isSelected(modelRestart) {
+	if s.isSelected(modelRestart) {
+		if err := measureIdleRestarts(ctx, w, all, modelRestart); err != nil {
+			return err
+		}
+	}
+	if !s.isSelected(modelStart) {
 		return nil
 	}
-	return measureIdleRestarts(ctx, w, all, modelRestart)
+	if err := all.forEach(func(p *benchmarkTarget) error { return awaitSnapshots(ctx, p.Region, snapshotQuietTime) }); err != nil {
+		return err
+	}
+	return measureStarts(ctx, w, all, modelStart)
 }
 
 func measureModelMemory(ctx context.Context, w io.Writer, p *benchmarkTarget) error {
