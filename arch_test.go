@@ -449,6 +449,9 @@ func (c codebase) checkDeterminism() {
 			case *ast.GoStmt:
 				c.reportViolation(n, "%s starts a goroutine: two ledgers that apply the same log must be equal", f.pkg)
 			case *ast.SelectorExpr:
+				if n.Sel.Name == "Go" {
+					c.reportViolation(n, "%s starts a goroutine; let the caller supply a state.StepRunner", f.pkg)
+				}
 				if x, ok := n.X.(*ast.Ident); ok && clock != "" && x.Name == clock && slices.Contains(clockCalls, n.Sel.Name) {
 					c.reportViolation(n, "%s reads a clock; use the leader's timestamp instead", f.pkg)
 				}

@@ -162,6 +162,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	})
 	n.callers = peer.NewClient(n.link)
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)
+	n.fsm.RunSteps = runConcurrently
 	committed := storage.ReadCommitted(config.DataDir, n.incarnation)
 	n.storage, err = storage.Open(storage.Config{
 		Reseal:    true,

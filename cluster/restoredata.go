@@ -103,6 +103,7 @@ func replayLedger(disk *storage.Storage, config Config) (*state.View, error) {
 	var halted error
 	stateMachine := fsm.New(state.Identity{Region: identity.Region, Cluster: identity.Cluster},
 		func(err error) { halted = err })
+	stateMachine.RunSteps = runConcurrently
 	snapshots, err := disk.Snapshots.List()
 	if err != nil {
 		return nil, err

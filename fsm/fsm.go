@@ -20,6 +20,9 @@ import (
 // FSM is the replicated state machine of one node. Raft's FSM goroutine is its only writer. View, Index, WaitForSeq,
 // ShouldPrepare and Prepare are safe for concurrent use.
 type FSM struct {
+	// RunSteps runs the steps of loading a snapshot. By default, they run in order. It must be set before the FSM is used.
+	RunSteps state.StepRunner
+
 	identity state.Identity
 	halt     func(error)
 
@@ -44,7 +47,7 @@ type FSM struct {
 //   - needs a newer level
 //   - causes a panic
 func New(identity state.Identity, halt func(error)) *FSM {
-	f := &FSM{identity: identity, halt: halt, state: state.New(identity), applied: make(chan struct{})}
+	f := &FSM{RunSteps: state.RunInOrder, identity: identity, halt: halt, state: state.New(identity), applied: make(chan struct{})}
 	f.view.Store(f.state.Publish())
 	return f
 }
@@ -188,12 +191,12 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 func (snapshot) Release() {}
 
 // Restore implements raft.FSM. It replaces the entire state with a snapshot, which must belong to this region and
-// cluster.
+// cluster. The caller must authenticate the snapshot; see state.RestoreTrusted.
 func (f *FSM) Restore(in io.ReadCloser) error {
 	if f.halted != nil {
 		return errors.Join(f.halted, in.Close())
 	}
-	restored, err := state.Restore(in, f.identity, levels.Max)
+	restored, err := state.RestoreTrusted(in, f.identity, levels.Max, f.RunSteps)
 	if err != nil {
 		return errors.Join(err, in.Close())
 	}

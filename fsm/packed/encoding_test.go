@@ -91,7 +91,7 @@ func TestSegments_golden(t *testing.T) {
 	if err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("the encoding has changed (%v)", err)
 	}
-	loaded, err := readLog(Log{}, want)
+	loaded, err := readLog(Log{}, want, LeaveSummary)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,12 +103,18 @@ func FuzzReadSegment(f *testing.F) {
 	for _, rows := range []int{2, 10, maxSegmentRows + 2} {
 		l, _ := newSampleLog(rows)
 		f.Add(writeLog(f, &l))
+		f.Add(writeSummarizedLog(f, &l))
 	}
 	f.Fuzz(func(t *testing.T, frames []byte) {
-		l, err := readLog(Log{}, frames)
+		trusted, trustErr := readLog(Log{}, frames, TrustSummary)
+		l, err := readLog(Log{}, frames, VerifySummary)
 		if err != nil {
 			return
 		}
+		if trustErr != nil {
+			t.Fatalf("valid segments are rejected when they are trusted: %v", trustErr)
+		}
+		assertSameLog(t, &trusted, &l)
 		rows, isValid := slices.Collect(format.OldestFirst(Query{}, l)), format.Check(&l, nil) == nil
 		if len(rows) > l.Len() {
 			t.Fatalf("read %d of %d rows", len(rows), l.Len())

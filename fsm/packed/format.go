@@ -43,17 +43,17 @@ func (f *Format[T]) Append(l *Log, row *T, isLocal bool) {
 	if old := l.open; old != nil && (old.isFull() || old.isLocal != isLocal) {
 		f.seal(l)
 	}
-	l.noteTime(p.At, l.rows == 0)
+	l.times.extend(timeRangeOf(p.At), l.rows == 0)
 	old := l.open
 	if old == nil {
-		s := &segment{latest: l.latest, written: tree.PublishCount(), isLocal: isLocal}
+		s := &segment{latest: l.times.latest, written: tree.PublishCount(), isLocal: isLocal}
 		f.encode(s, row, false)
 		l.addSegment(s, true)
 		return
 	}
 	l.count(old, -1)
 	l.open = old.writable()
-	l.open.latest = l.latest
+	l.open.latest = l.times.latest
 	f.encode(l.open, row, l.open == old)
 	l.count(l.open, 1)
 }

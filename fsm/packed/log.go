@@ -18,15 +18,15 @@ type Log struct {
 	rows, hidden int32
 	size         int
 
-	// No row is older than an earlier row by more than lag. With segment.latest, this allows a binary search by time. Both are
-	// upper bounds that may differ between nodes, so they must not affect any result.
-	latest, lag directory.Time
+	// With segment.latest, the lag allows a binary search by time. The range may include rows that were dropped, and differ between
+	// nodes, so it must not affect any result.
+	times timeRange
 }
 
 // Len returns the number of rows.
 func (l *Log) Len() int { return int(l.rows) }
 
-// StoredSize returns an upper bound of the bytes that WriteSegments writes. It is the same on every node.
+// StoredSize returns an upper bound of the bytes that WriteSegments writes without summaries. It is the same on every node.
 func (l *Log) StoredSize() int { return l.size }
 
 // First returns the position of the oldest row.
@@ -87,27 +87,12 @@ func (l *Log) FirstOfEarliestDay(since int64) (found Position, ok bool) {
 	return found, ok
 }
 
-// maxTime keeps differences between times from overflowing. Real times are far below it.
-const maxTime = directory.Time(1) << 61
-
 // earliestAfter returns a lower bound for the times of all rows that follow a row with the given time.
 func (l *Log) earliestAfter(at directory.Time) directory.Time {
-	if at < -maxTime || l.lag > maxTime {
+	if at < -maxTime || l.times.lag > maxTime {
 		return -1 << 63
 	}
-	return min(at, maxTime) - l.lag
-}
-
-// noteTime updates the bounds for a new row.
-func (l *Log) noteTime(at directory.Time, isFirst bool) {
-	if isFirst {
-		l.latest, l.lag = at, 0
-	}
-	if l.latest = max(l.latest, at); at < -maxTime || l.latest > maxTime {
-		l.lag = maxTime + 1
-	} else {
-		l.lag = max(l.lag, l.latest-at)
-	}
+	return min(at, maxTime) - l.times.lag
 }
 
 func (l *Log) sealedCount() int {

@@ -102,14 +102,24 @@ func (g *generator) next() *row {
 func writeLog(t testing.TB, l *Log) []byte {
 	var frames bytes.Buffer
 	w := wire.NewFrameWriter(&frames)
-	if l.WriteSegments(w, 1, 0); w.Flush() != nil || frames.Len() > l.StoredSize() {
+	if l.WriteSegments(w, 1, 0, false); w.Flush() != nil || frames.Len() > l.StoredSize() {
 		t.Fatalf("the frames have %d bytes, and the stated size is %d", frames.Len(), l.StoredSize())
 	}
 	return frames.Bytes()
 }
 
+// writeSummarizedLog is like writeLog, but includes the summaries.
+func writeSummarizedLog(t testing.TB, l *Log) []byte {
+	var frames bytes.Buffer
+	w := wire.NewFrameWriter(&frames)
+	if l.WriteSegments(w, 1, 0, true); w.Flush() != nil {
+		t.Fatal("cannot write the frames")
+	}
+	return frames.Bytes()
+}
+
 // readLog appends the segments in frames to a log.
-func readLog(l Log, frames []byte) (Log, error) {
+func readLog(l Log, frames []byte, use SummaryUse) (Log, error) {
 	for in := bufio.NewReader(bytes.NewReader(frames)); ; {
 		if _, err := in.Peek(1); err != nil {
 			return l, nil
@@ -120,7 +130,7 @@ func readLog(l Log, frames []byte) (Log, error) {
 		}
 		r := wire.NewReader(string(body))
 		r.Uint()
-		if err := format.ReadSegment(&l, r); err != nil {
+		if err := format.ReadSegment(&l, r, use); err != nil {
 			return l, err
 		}
 	}
@@ -131,7 +141,7 @@ func reload(t *testing.T, l *Log) (loaded Log) {
 	for r := range format.LocalRows(*l) {
 		format.Append(&loaded, r, true)
 	}
-	loaded, err := readLog(loaded, writeLog(t, l))
+	loaded, err := readLog(loaded, writeSummarizedLog(t, l), TrustSummary)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,7 +285,7 @@ func TestLog_behavesLikePlainList(t *testing.T) {
 			if g.IntN(3) == 0 {
 				reloaded = reload(t, &reloaded)
 			}
-			if !bytes.Equal(writeLog(t, &running), writeLog(t, &reloaded)) || running.StoredSize() != reloaded.StoredSize() {
+			if !bytes.Equal(writeSummarizedLog(t, &running), writeSummarizedLog(t, &reloaded)) || running.StoredSize() != reloaded.StoredSize() {
 				t.Fatalf("seed %d, step %d: the nodes have different segments", seed, step)
 			}
 			g.assertReads(t, []*Log{&running, &reloaded}[step%2], list)

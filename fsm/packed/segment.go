@@ -29,7 +29,8 @@ type segment struct {
 	// Dropping the oldest row only hides it, because later rows may refer to its bytes.
 	start        int // offset of the first visible row
 	hidden, rows int32
-	first, last  Position // of the visible rows
+	first, last  Position  // of the visible rows
+	times        timeRange // of all rows
 
 	latest  directory.Time // no row of this or an earlier segment has a later time
 	written uint64         // value of tree.PublishCount when this copy was created
@@ -49,7 +50,7 @@ func (s *segment) isFull() bool {
 	return s.hidden+s.rows >= maxSegmentRows || len(s.data) >= maxSegmentBytes
 }
 
-// storedSize is an upper bound of the size of the segment's frame in a snapshot.
+// storedSize is an upper bound of the size of the segment's frame without a summary.
 func (s *segment) storedSize() int {
 	const overhead = 24
 	if s.isLocal {
@@ -80,6 +81,7 @@ func (s *segment) add(p Position, fields []byte, hasMore bool) {
 		s.data = append(make([]byte, 0, size), s.data...)
 	}
 	s.data = append(append(s.data, head...), fields...)
+	s.times.extend(timeRangeOf(p.At), s.rows == 0)
 	if s.rows++; s.rows == 1 {
 		s.first = p
 	}

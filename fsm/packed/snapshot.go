@@ -10,8 +10,8 @@ import (
 )
 
 // WriteSegments writes a frame for each segment that is not local. A frame begins with the given number, which tells the reader
-// which log it belongs to.
-func (l *Log) WriteSegments(f *wire.FrameWriter, tag byte, number int) {
+// which log it belongs to. It may end with a summary of the rows.
+func (l *Log) WriteSegments(f *wire.FrameWriter, tag byte, number int, withSummaries bool) {
 	for s := range l.segmentsFrom(Position{}) {
 		if !s.isLocal {
 			f.Put(tag, func(w *wire.Writer) {
@@ -20,14 +20,29 @@ func (l *Log) WriteSegments(f *wire.FrameWriter, tag byte, number int) {
 				w.Uint(uint64(s.hidden))
 				w.Text(string(s.filter))
 				w.Blob(s.data)
+				if withSummaries {
+					s.summary().write(w)
+				}
 			})
 		}
 	}
 }
 
-// ReadSegment appends the segment in a frame, after the frame's number has been read. It decodes only the positions of the rows.
+// SummaryUse says what ReadSegment does if a frame ends with a summary. Without one, it visits every row.
+type SummaryUse uint8
+
+// The uses of a summary.
+const (
+	LeaveSummary  SummaryUse = iota // it stays unread, because the input's format has none
+	VerifySummary                   // it must match the rows
+	TrustSummary                    // it saves visiting the rows; only for authenticated input that a node wrote
+)
+
+var errInvalidSegment = fmt.Errorf("%w: segment has invalid rows, or is out of order", wire.ErrMalformed)
+
+// ReadSegment appends the segment in a frame, after the frame's number has been read. It decodes at most the positions of the rows.
 // Check examines the rest.
-func (f *Format[T]) ReadSegment(l *Log, r *wire.Reader) error {
+func (f *Format[T]) ReadSegment(l *Log, r *wire.Reader, use SummaryUse) error {
 	isOpen, hidden := r.Bool(), r.Uint()
 	s := &segment{filter: filter(r.Text())}
 	data := r.Text()
@@ -35,31 +50,43 @@ func (f *Format[T]) ReadSegment(l *Log, r *wire.Reader) error {
 	if l.open != nil && l.open.isLocal {
 		f.seal(l)
 	}
-	if l.open != nil || !l.scanSegment(s, hidden) || !l.CanAppend(s.first, false) {
-		return fmt.Errorf("%w: segment has invalid rows, or is out of order", wire.ErrMalformed)
+	all, ok := s.findSummary(r, use)
+	if l.open != nil || !ok || !s.setRows(all, hidden) || !l.CanAppend(s.first, false) {
+		return errInvalidSegment
 	}
+	l.times.extend(s.times, l.rows == 0)
+	s.latest = l.times.latest
 	l.addSegment(s, isOpen)
 	return nil
 }
 
-// scanSegment sets the fields that follow from the data of a segment, and reports whether the data is valid.
-func (l *Log) scanSegment(s *segment, hidden uint64) bool {
-	end := 0
-	for row := range s.allSlots {
-		if end > 0 && !s.last.Before(row.Position) {
-			return false
-		}
-		if s.last, end = row.Position, int(row.end); uint64(s.hidden) < hidden {
-			s.hidden++
-			continue
-		}
-		l.noteTime(row.At, l.rows == 0 && s.rows == 0)
-		if s.rows++; s.rows == 1 {
-			s.start, s.first = int(row.start), row.Position
-		}
+// findSummary takes the summary from the rest of the frame or from the segment's rows, and reports whether it is valid.
+func (s *segment) findSummary(r *wire.Reader, use SummaryUse) (summary, bool) {
+	if use == LeaveSummary || r.Len() == 0 {
+		return s.walk()
 	}
-	s.latest = l.latest
-	return end == len(s.data) && s.rows > 0 && s.hidden+s.rows <= maxSegmentRows
+	stored := readSummary(r)
+	if use == TrustSummary {
+		return stored, true
+	}
+	found, ok := s.walk()
+	return found, ok && found == stored
+}
+
+// setRows sets the fields that describe the rows, and reports whether one of them is visible. It visits only the hidden rows.
+func (s *segment) setRows(all summary, hidden uint64) bool {
+	if hidden >= all.rows || all.rows > maxSegmentRows {
+		return false
+	}
+	s.rows, s.last, s.times = int32(all.rows-hidden), all.last, all.times
+	for row := range s.allSlots {
+		if uint64(s.hidden) == hidden {
+			s.start, s.first = int(row.start), row.Position
+			return true
+		}
+		s.hidden++
+	}
+	return false
 }
 
 // maxRowSize limits the strings of a row in a stored segment. Without it, references could make a small archive very large.
@@ -87,7 +114,7 @@ func (f *Format[T]) Check(l *Log, visit func(*T)) error {
 				visit(row)
 			}
 		}
-		if !bytes.Equal(again.data, s.data) || newFilter(keys) != s.filter {
+		if !bytes.Equal(again.data, s.data) || newFilter(keys) != s.filter || again.summary() != s.summary() {
 			return fmt.Errorf("the segment that ends with row %d.%d does not match its rows", s.last.Seq, s.last.Ordinal)
 		}
 	}

@@ -51,7 +51,7 @@ var ErrArchiveTooLarge = errors.New("archive is too large")
 // ReadArchive reads an archive that was written by WriteArchive, possibly in another cluster. It returns an error if the
 // archive is invalid.
 func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*ArrivingOrganization, error) {
-	l := loader{state: New(Identity{}), maxLevel: maxLevel, archive: true}
+	l := loader{state: New(Identity{}), maxLevel: maxLevel, run: RunInOrder, archive: true}
 	if err := l.load(in); err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
@@ -13,17 +12,8 @@ import (
 
 // loadUsers is a bulk version of addUser, for an organization that has no users yet. Each step fills different trees, so
 // the steps can run concurrently.
-func (o *Organization) loadUsers(users []*directory.User, concurrently bool) {
-	var steps sync.WaitGroup
-	for _, step := range []func(*Organization, []*directory.User){
-		(*Organization).loadRecords, (*Organization).loadEmailIndex, (*Organization).loadNameIndexes,
-	} {
-		steps.Go(func() { step(o, users) })
-		if !concurrently {
-			steps.Wait()
-		}
-	}
-	steps.Wait()
+func (o *Organization) loadUsers(users []*directory.User, run StepRunner) {
+	run(func() { o.loadRecords(users) }, func() { o.loadEmailIndex(users) }, func() { o.loadNameIndexes(users) })
 }
 
 func (o *Organization) loadRecords(users []*directory.User) {

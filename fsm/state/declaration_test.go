@@ -87,7 +87,7 @@ func TestDeleteOrganization_followsTheDeclarations(t *testing.T) {
 	s.DeleteOrganization(o)
 	for _, p := range slices.Concat(regionParts, lastParts) {
 		var frames bytes.Buffer
-		f := frameWriter{wire.NewFrameWriter(&frames)}
+		f := frameWriter{FrameWriter: wire.NewFrameWriter(&frames)}
 		p.snapshot(f, s.Publish())
 		if err := f.Flush(); err != nil {
 			t.Fatal(err)

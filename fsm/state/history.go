@@ -19,7 +19,7 @@ type (
 
 // anyFormat has the methods of a packed.Format that do not depend on the type of its rows.
 type anyFormat interface {
-	ReadSegment(l *packed.Log, r *wire.Reader) error
+	ReadSegment(l *packed.Log, r *wire.Reader, use packed.SummaryUse) error
 	Compact(l *packed.Log)
 }
 
@@ -118,7 +118,7 @@ func newSegmentPart(frame byte, logs []logKind, onErase func(*erasure), rules li
 		frame: frame,
 		write: func(f frameWriter, o *Organization) {
 			for i, kind := range logs {
-				kind.of(o).WriteSegments(f.FrameWriter, frame, i)
+				kind.of(o).WriteSegments(f.FrameWriter, frame, i, f.withSummaries)
 			}
 		},
 		read: func(l *loader, r *wire.Reader) error {
@@ -126,7 +126,7 @@ func newSegmentPart(frame byte, logs []logKind, onErase func(*erasure), rules li
 			if err != nil {
 				return err
 			}
-			return logs[i].format.ReadSegment(logs[i].of(l.current), r)
+			return logs[i].format.ReadSegment(logs[i].of(l.current), r, l.summaryUse())
 		},
 		onErase: onErase, lifeCycle: rules,
 	}
@@ -138,7 +138,7 @@ func newRegionSegmentPart(frame byte, format anyFormat, of func(*tables) []packe
 		frame: frame,
 		write: func(f frameWriter, v *View) {
 			for i, l := range of(&v.tables) {
-				l.WriteSegments(f.FrameWriter, frame, i)
+				l.WriteSegments(f.FrameWriter, frame, i, f.withSummaries)
 			}
 		},
 		read: func(l *loader, r *wire.Reader) error {
@@ -147,10 +147,21 @@ func newRegionSegmentPart(frame byte, format anyFormat, of func(*tables) []packe
 			if err != nil {
 				return err
 			}
-			return format.ReadSegment(&logs[i], r)
+			return format.ReadSegment(&logs[i], r, l.summaryUse())
 		},
 		onErase: onErase, lifeCycle: regionData,
 	}
+}
+
+// summaryUse returns what the loader does with the summaries of segments.
+func (l *loader) summaryUse() packed.SummaryUse {
+	switch {
+	case l.state.level < levels.V0_43:
+		return packed.LeaveSummary
+	case l.isTrusted:
+		return packed.TrustSummary
+	}
+	return packed.VerifySummary
 }
 
 // readLogNumber reads which of several logs a segment belongs to.

@@ -29,10 +29,19 @@ func (e UnsupportedLevelError) Error() string {
 		e.Got, e.Have)
 }
 
-// Restore reads a snapshot into a new State. It returns an error if the snapshot is corrupt, belongs to another region
-// or cluster, or has a level higher than maxLevel.
+// Restore reads a snapshot into a new State, and visits every row of its history. It returns an error if the snapshot is corrupt,
+// belongs to another region or cluster, or has a level higher than maxLevel.
 func Restore(in io.Reader, identity Identity, maxLevel uint64) (*State, error) {
-	l := loader{state: New(identity), maxLevel: maxLevel}
+	return (&loader{state: New(identity), maxLevel: maxLevel, run: RunInOrder}).restore(in)
+}
+
+// RestoreTrusted is a faster Restore for authenticated snapshots that a node of the cluster wrote. It relies on the summaries of the
+// segments, if the snapshot has them, and divides the work into steps that may run concurrently.
+func RestoreTrusted(in io.Reader, identity Identity, maxLevel uint64, run StepRunner) (*State, error) {
+	return (&loader{state: New(identity), maxLevel: maxLevel, run: run, isTrusted: true}).restore(in)
+}
+
+func (l *loader) restore(in io.Reader) (*State, error) {
 	if err := l.load(in); err != nil {
 		return nil, err
 	}
@@ -45,7 +54,7 @@ func Restore(in io.Reader, identity Identity, maxLevel uint64) (*State, error) {
 func RestoreOrganization(
 	in io.Reader, identity Identity, maxLevel uint64, match func(*directory.Organization) bool,
 ) (*View, error) {
-	l := loader{state: New(identity), maxLevel: maxLevel, match: match}
+	l := loader{state: New(identity), maxLevel: maxLevel, run: RunInOrder, match: match}
 	if err := l.load(in); err != nil {
 		return nil, err
 	}
@@ -53,37 +62,61 @@ func RestoreOrganization(
 }
 
 func (l *loader) load(in io.Reader) error {
-	r := bufio.NewReaderSize(in, 256<<10)
-	var buf []byte
-	for {
-		tag, body, err := wire.ReadFrame(r, &buf)
+	// Allocating the memory of history takes as long as reading it, so it belongs to the same step. Other input may be skipped or
+	// rejected, and is copied later.
+	shouldOwn := func(tag byte) bool { return l.isTrusted && !isCopiedByReader[tag] }
+	r, size := bufio.NewReaderSize(in, 256<<10), minBatchBytes
+	current, next := new(frameBatch), new(frameBatch)
+	var err error
+	for current.read(r, size, shouldOwn); ; current, next = next, current {
+		size = min(2*size, maxBatchBytes)
+		l.run(func() { err = l.readBatch(current) }, func() {
+			if !current.isLast {
+				next.read(r, size, shouldOwn)
+			}
+		})
 		if err != nil {
-			return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
+			return err
 		}
-		if l.archive && tag != frameLogSegment {
-			if l.dataBytes += len(body); l.dataBytes > maxParsedArchiveBytes {
+		if current.isLast {
+			break
+		}
+	}
+	for o := range l.state.Organizations() {
+		o.sync.days = o.sync.countDays()
+	}
+	l.state.indexLoadedAddresses()
+	l.state.releaseOrganizations()
+	return nil
+}
+
+func (l *loader) readBatch(batch *frameBatch) error {
+	defer batch.release()
+	for _, f := range batch.frames {
+		if l.archive && f.tag != frameLogSegment {
+			if l.dataBytes += len(f.body); l.dataBytes > maxParsedArchiveBytes {
 				return ErrArchiveTooLarge // Stop before the records and their indexes exhaust the memory.
 			}
 		}
-		done, err := l.readFrame(tag, body)
-		if err != nil {
-			return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
+		if err := l.readFrame(f); err != nil {
+			return l.frameError(err)
 		}
 		l.frames++
-		if done {
-			for o := range l.state.Organizations() {
-				o.sync.days = o.sync.countDays()
-			}
-			l.state.indexLoadedAddresses()
-			l.state.releaseOrganizations()
-			return nil
-		}
 	}
+	if batch.err != nil {
+		return l.frameError(batch.err)
+	}
+	return nil
+}
+
+func (l *loader) frameError(err error) error {
+	return fmt.Errorf("read snapshot: frame %d: %w", l.frames, err)
 }
 
 type loader struct {
 	state    *State
 	maxLevel uint64
+	run      StepRunner
 	current  *Organization
 	// Users and memberships are collected, and added to the current organization together.
 	users       []*directory.User
@@ -94,6 +127,7 @@ type loader struct {
 	match       func(*directory.Organization) bool // selects the organizations to load; if nil, all are loaded
 	skipping    bool                               // whether the current organization is being skipped
 	archive     bool                               // whether the input is an archive, which may come from any cluster
+	isTrusted   bool                               // see RestoreTrusted
 }
 
 // frameTable maps each frame tag to the snapshot part that reads such frames. If inOrganization is set, the frame must
@@ -121,20 +155,20 @@ var isCopiedByReader = [256]bool{
 	frameUser: true, frameSyncRow: true, frameSignIn: true, frameAuditRow: true, frameEvent: true, frameCurrentUserEvent: true,
 }
 
-func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
+func (l *loader) readFrame(f frame) (err error) {
+	tag, body := f.tag, f.body
 	if frameLogSegment <= tag && tag <= frameSyncContact && l.archive && l.state.level <= levels.V0_19 {
-		return false, fmt.Errorf("%w: frame %d is newer than the archive's level", wire.ErrMalformed, tag)
+		return fmt.Errorf("%w: frame %d is newer than the archive's level", wire.ErrMalformed, tag)
 	}
 	if l.shouldSkip(tag) {
-		return false, nil
+		return nil
 	}
 	text := unsafe.String(unsafe.SliceData(body), len(body))
-	if !isCopiedByReader[tag] {
+	if !f.isOwned && !isCopiedByReader[tag] {
 		text = string(body)
 	}
 	if tag != frameUser && len(l.users) > 0 {
-		// Archives and single organizations are loaded while the node serves requests, which need the other cores.
-		l.current.loadUsers(l.users, !l.archive && l.match == nil)
+		l.current.loadUsers(l.users, l.run)
 		l.users = nil
 	}
 	if tag != frameGroup && len(l.memberships) > 0 {
@@ -144,24 +178,24 @@ func (l *loader) readFrame(tag byte, body []byte) (done bool, err error) {
 	r := wire.NewReader(text)
 	switch {
 	case l.frames == 0 && tag != frameHeader:
-		return false, fmt.Errorf("%w: missing header", wire.ErrMalformed)
+		return fmt.Errorf("%w: missing header", wire.ErrMalformed)
 	case tag == frameHeader:
 		err = l.readHeader(r)
 	case tag == frameEnd:
 		err = l.readEnd(r)
 	case tag >= numFrameTags || frameTable[tag].part == nil:
-		return false, fmt.Errorf("%w: unknown frame %d; run a newer release", wire.ErrMalformed, tag)
+		return fmt.Errorf("%w: unknown frame %d; run a newer release", wire.ErrMalformed, tag)
 	case !frameTable[tag].inOrganization:
 		err = frameTable[tag].part.restore(l, l.state, r)
 	case l.current == nil:
-		return false, fmt.Errorf("%w: record does not belong to any organization", wire.ErrMalformed)
+		return fmt.Errorf("%w: record does not belong to any organization", wire.ErrMalformed)
 	default:
 		err = frameTable[tag].part.restore(l, l.current, r)
 	}
 	if err != nil {
-		return false, err
+		return err
 	}
-	return tag == frameEnd, r.Finish()
+	return r.Finish()
 }
 
 // shouldSkip reports whether the loader should skip a frame with the given tag.

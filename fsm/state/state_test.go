@@ -12,6 +12,7 @@ import (
 
 	"domicile/fsm/dedup"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
@@ -310,28 +311,34 @@ func TestRestore_rejectsInvalidSnapshots(t *testing.T) {
 }
 
 // FuzzRestore checks that malformed snapshots never cause a panic. If the restored state is consistent, it must also
-// survive a snapshot round trip.
+// survive a snapshot round trip. Whatever the walked load accepts, the trusted load must turn into the same state.
 func FuzzRestore(f *testing.F) {
 	s, _ := newSampleState(f)
 	data := takeSnapshot(f, s)
 	f.Add(data)
 	f.Add(takeSnapshot(f, New(testIdentity)))
 	f.Add(data[:len(data)/2])
+	f.Add(takeSnapshot(f, newStateWithSegments(f, levels.V0_42)))
+	f.Add(takeSnapshot(f, newStateWithSegments(f, levels.Max)))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		restored, err := Restore(bytes.NewReader(data), testIdentity, 1)
+		trusted, trustErr := RestoreTrusted(bytes.NewReader(data), testIdentity, levels.Max, RunInOrder)
+		restored, err := Restore(bytes.NewReader(data), testIdentity, levels.Max)
 		if err != nil {
 			return
 		}
 		view := restored.Publish()
+		if trustErr != nil || trusted.Publish().Digest() != view.Digest() {
+			t.Fatalf("the trusted load differs from the walked one (%v)", trustErr)
+		}
 		_ = view.Check() // it may return an error, but must not panic or hang
-		restored.BeginEntry(math.MaxInt64)
+		restored.BeginEntry(directory.Never - 1)
 		for o := range view.Organizations() {
 			if touched, ok := restored.WritableOrganization(o.Record().ID); ok {
 				restored.DeleteOrganization(touched)
 			}
 		}
 		first := view.Digest()
-		second, err := Restore(bytes.NewReader(takeSnapshot(t, &State{tables: view.tables})), testIdentity, 1)
+		second, err := Restore(bytes.NewReader(takeSnapshot(t, &State{tables: view.tables})), testIdentity, levels.Max)
 		if err == nil && view.Check() == nil && second.Publish().Digest() != first {
 			t.Error("the digest changed after a second round trip")
 		}
