@@ -120,6 +120,7 @@ check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, 
 test: export GOGC := 300
 test: test-programs build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
 	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test $(ALL_TIERS) -count=1 -timeout 20m -vet=off -p 4 $(addprefix ./,$(SLOW_SUITES)) ./cluster ./...
+	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) -C test/bench test -count=1 -vet=off -run '^TestSweep_' .
 
 .PHONY: race
 race: export CGO_ENABLED := 1

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"domicile/test/bench/model"
 )
 
 // settings holds the command-line flags.
@@ -38,6 +40,7 @@ type settings struct {
 	model         float64
 	modelCache    string
 	modelPort     int
+	sweepUsers    int
 }
 
 // defaultLargeUsers is the default number of users in the large directory.
@@ -84,6 +87,8 @@ func runCommand() error {
 		"instead, measure this fraction of a SaaS with 24,000 organizations and a million users, on one node with GOMEMLIMIT")
 	flag.StringVar(&s.modelCache, "model-cache", defaultModelCache(), "directory that keeps the models that were built")
 	flag.IntVar(&s.modelPort, "model-port", 9652, "loopback port of the models' identity providers and webhook receivers")
+	flag.IntVar(&s.sweepUsers, "sweep-users", 2000,
+		"number of users of the main organization in the sweep's small region; all other data and the large region grow with it")
 	flag.Usage = usage
 	flag.Parse()
 	for _, text := range strings.Split(counts, ",") {
@@ -104,6 +109,9 @@ func runCommand() error {
 	}
 	if s.model != 0 && s.model < minModelFraction {
 		return fmt.Errorf("-model must be at least %g", minModelFraction)
+	}
+	if s.sweepUsers < model.MinBusyUsers {
+		return fmt.Errorf("-sweep-users must be at least %d", model.MinBusyUsers)
 	}
 	rows, cell := rowNames(), time.Second
 	if s.polis {
@@ -200,6 +208,7 @@ func runBenchmarks(ctx context.Context, s settings) error {
 		{modelRowNames(), true, measureModel},
 		{entryRowNames(), true, measureEntrySizes},
 		{crowdRowNames(), true, measureCrowds},
+		{[]string{sweepRow}, true, measureSweep},
 		{agentRowNames, true, measureAgents},
 		{[]string{shippingCostRow}, true, measureShippingCost},
 		{[]string{shippingRestoreRow}, s.large > 0, measureShippingRestore},

@@ -80,12 +80,17 @@ func (h *modelHost) start(ctx context.Context, r release, shape model.Shape, opt
 	if err != nil {
 		return nil, err
 	}
+	return h.startModel(ctx, r, m, options)
+}
+
+// startModel is like start, for a model that the caller has made.
+func (h *modelHost) startModel(ctx context.Context, r release, m *model.Model, options region.Options) (*benchmarkTarget, error) {
 	dir, err := os.MkdirTemp(h.dir, "model-")
 	if err != nil {
 		return nil, err
 	}
 	cache := h.cache
-	if !shape.SignIns || shape.LogsOnly {
+	if !m.Shape.SignIns || m.Shape.LogsOnly {
 		cache.Dir = dir // Such a model is quick to build, or cannot be continued.
 	}
 	backup, counts, err := cache.Backup(ctx, m, r.level)

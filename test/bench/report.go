@@ -89,7 +89,7 @@ func printMachineInfo(w io.Writer) {
 func rowNames() []string {
 	return slices.Concat(smallRowNames(), []string{distanceRow}, largeRowNames(), isolationRowNames(), operationRowNames(),
 		previewRowNames(), []string{killedNodeRow},
-		modelRowNames(), entryRowNames(), crowdRowNames(), agentRowNames, []string{shippingCostRow, shippingRestoreRow})
+		modelRowNames(), entryRowNames(), crowdRowNames(), []string{sweepRow}, agentRowNames, []string{shippingCostRow, shippingRestoreRow})
 }
 
 // smallRowNames returns the names of the rows that use a normal-sized directory.

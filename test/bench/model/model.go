@@ -18,6 +18,7 @@ type Model struct {
 	Server string
 
 	document string // format of a user's canonical SCIM document
+	isBusy   bool   // see NewBusy
 }
 
 // Organization is a customer of the SaaS.
@@ -53,6 +54,10 @@ func New(shape Shape, server string, document []byte) (*Model, error) {
 	if shape.Organizations < 1 || shape.Users < shape.Organizations {
 		return nil, fmt.Errorf("a model cannot have %d organizations with %d users", shape.Organizations, shape.Users)
 	}
+	return newModel(shape, shape.sizes(), server, document)
+}
+
+func newModel(shape Shape, sizes []int, server string, document []byte) (*Model, error) {
 	parsed, _, err := schema.Parse(schema.User(), document, schema.Interop())
 	if err != nil {
 		return nil, fmt.Errorf("parse the user document: %w", err)
@@ -60,7 +65,7 @@ func New(shape Shape, server string, document []byte) (*Model, error) {
 	m := &Model{Shape: shape, Server: server, document: strings.NewReplacer(
 		"%", "%%", NamePlaceholder, "%[1]s", DomainPlaceholder, "%[2]s", DisplayNamePlaceholder, "%[3]s", TitlePlaceholder, "%[4]s",
 	).Replace(string(schema.Encode(schema.User(), parsed)))}
-	m.populate(shape.sizes())
+	m.populate(sizes)
 	return m, nil
 }
 

@@ -23,6 +23,7 @@ const (
 	streamAction
 	streamRequest
 	streamWebhook
+	streamBusy
 )
 
 // random is a generator whose values depend only on its seed.

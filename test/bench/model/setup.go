@@ -36,6 +36,9 @@ func (b *Builder) createRegion() {
 	for i := range b.Organizations {
 		b.createOrganization(&b.Organizations[i])
 	}
+	if b.isBusy {
+		b.addLosses() // They take so long that earlier sessions would expire.
+	}
 	b.readConnections()
 	for i := range b.Organizations {
 		b.linkAccount(b.Organizations[i].User(0))
@@ -46,6 +49,9 @@ func (b *Builder) createRegion() {
 			b.MoveClock(b.Now() + millisecond)
 			b.linkAccount(o.User(n))
 		}
+	}
+	if b.isBusy {
+		b.addActivity()
 	}
 }
 
