@@ -107,9 +107,7 @@ func (rh *routeHandler) setHeadersAndLimitBody(c *gin.Context, requestID string)
 	if rh.Ready != nil && rh.Ready() != nil {
 		h["Connection"] = []string{"close"}
 	}
-	if c.Request.Body != nil && c.Request.Body != http.NoBody {
-		c.Request.Body = http.MaxBytesReader(c.Writer, c.Request.Body, rh.route.class.maxBody)
-	}
+	limitBody(c, rh.route.class)
 }
 
 // handlePanic logs a panic and returns the error to send to the client. A panic value may contain request data, so only

@@ -69,7 +69,7 @@ func (srv *server) routes() []route {
 
 // scimRoutes returns the SCIM endpoints (RFC 7644 §3.2).
 func (srv *server) scimRoutes() []route {
-	s := &scimAPI{server: srv, engine: srv.SCIM, large: make(largeBodySemaphore, maxLargeRequests)}
+	s := &scimAPI{server: srv, engine: srv.SCIM, large: newLargeBodySlots()}
 	users, groups := scim.Users, scim.Groups
 	s.canonical = []route{
 		{http.MethodGet, pathSCIM, classSCIMRead, s.handlerWithoutBody(s.listAllResources), nil},

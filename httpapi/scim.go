@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"mime"
@@ -36,7 +35,7 @@ const (
 type scimAPI struct {
 	*server
 	engine    *scim.Engine
-	large     largeBodySemaphore
+	large     *largeBodySlots
 	canonical []route // routes as spelled in RFC 7644, for case-insensitive matching
 }
 
@@ -45,37 +44,8 @@ type scimCall struct {
 	actor scim.Actor
 	query scim.Query
 	body  []byte // nil if the operation has no body
-	gate  largeBodySemaphore
-	large bool // whether the call holds a slot in the largeBodySemaphore
-}
-
-// largeBodySemaphore limits the number of large requests in progress, so that a few clients cannot exhaust memory. A
-// maximum-size request uses about half a gigabyte of memory while it runs.
-type largeBodySemaphore chan struct{}
-
-const (
-	largeBody        = 1 << 20 // bytes
-	maxLargeRequests = 2
-	largeRetryAfter  = 5 * time.Second
-)
-
-// acquireSlot waits until a slot for a large request is free or ctx is done.
-func (call *scimCall) acquireSlot(ctx context.Context) error {
-	select {
-	case call.gate <- struct{}{}:
-		call.large = true
-		return nil
-	case <-ctx.Done():
-		return directory.Unavailable(largeRetryAfter, ctx.Err(),
-			"too many large requests are in progress; retry this request later")
-	}
-}
-
-// releaseSlot releases the call's slot, if it holds one.
-func (call *scimCall) releaseSlot() {
-	if call.large {
-		<-call.gate
-	}
+	// releaseSlot releases the slot of a large body. It is nil if the call holds none.
+	releaseSlot func()
 }
 
 // scimOperation runs an operation of the SCIM engine for a request.
@@ -94,9 +64,13 @@ func (s *scimAPI) newHandler(run scimOperation, hasBody bool) handler {
 			return err
 		}
 		telemetry.EventFrom(c.Request.Context()).SetOrganization(string(actor.Organization))
-		call := scimCall{actor: actor, gate: s.large}
-		defer call.releaseSlot()
-		if err := call.readQueryAndBody(c.Request, hasBody); err != nil {
+		call := scimCall{actor: actor}
+		defer func() {
+			if call.releaseSlot != nil {
+				call.releaseSlot()
+			}
+		}()
+		if err := s.readQueryAndBody(&call, c.Request, hasBody); err != nil {
 			_, path, _ := strings.Cut(c.Request.URL.Path, c.Param("org"))
 			return s.engine.RecordRejection(actor, c.Request.Method, path, err)
 		}
@@ -143,7 +117,7 @@ func (s *scimAPI) clientIP(c *gin.Context) string {
 	return host
 }
 
-func (call *scimCall) readQueryAndBody(r *http.Request, hasBody bool) (err error) {
+func (s *scimAPI) readQueryAndBody(call *scimCall, r *http.Request, hasBody bool) (err error) {
 	if hasBody {
 		if err := checkMediaType(r.Header.Get("Content-Type")); err != nil {
 			return err
@@ -152,7 +126,7 @@ func (call *scimCall) readQueryAndBody(r *http.Request, hasBody bool) (err error
 	if call.query, err = scim.ParseQuery(r.URL.RawQuery); err != nil || !hasBody {
 		return err
 	}
-	return call.readBody(r)
+	return s.readBody(call, r)
 }
 
 // scimDiscoveryOperation runs a discovery operation, which requires no authentication. If the request has no token, call.actor
@@ -171,7 +145,7 @@ func (s *scimAPI) discoveryHandler(run scimDiscoveryOperation) handler {
 				return err
 			}
 		}
-		if err := call.readQueryAndBody(c.Request, false); err != nil {
+		if err := s.readQueryAndBody(&call, c.Request, false); err != nil {
 			return err
 		}
 		response, err := run(c, directory.OrganizationID(c.Param("org")), &call)
@@ -284,14 +258,14 @@ func checkMediaType(contentType string) error {
 }
 
 // readBody reads the request body, whose size the middleware has already limited. If the body exceeds largeBody bytes,
-// readBody first acquires a slot in the largeBodySemaphore.
-func (call *scimCall) readBody(r *http.Request) error {
+// readBody first acquires one of the largeBodySlots.
+func (s *scimAPI) readBody(call *scimCall, r *http.Request) error {
 	const grow = 64 << 10 // limits the initial allocation, because Content-Length is untrusted
 	var body bytes.Buffer
 	body.Grow(int(min(max(r.ContentLength, 0), grow)) + bytes.MinRead)
 	_, err := body.ReadFrom(io.LimitReader(r.Body, largeBody+1))
 	if err == nil && body.Len() > largeBody {
-		if err := call.acquireSlot(r.Context()); err != nil {
+		if call.releaseSlot, err = s.large.acquire(r.Context(), call.actor.Organization); err != nil {
 			return err
 		}
 		_, err = body.ReadFrom(r.Body)
@@ -370,7 +344,7 @@ func (s *scimAPI) serveCaseInsensitiveRoute(c *gin.Context) error {
 			continue
 		}
 		if r.method == c.Request.Method || r.method == http.MethodGet && c.Request.Method == http.MethodHead {
-			c.Request.Body = http.MaxBytesReader(c.Writer, c.Request.Body, r.class.maxBody)
+			limitBody(c, r.class)
 			return r.handler(c)
 		}
 		allowed = append(allowed, r.method)
