@@ -10,6 +10,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
+	"domicile/scim/patch"
 	"domicile/service/stall"
 )
 
@@ -43,6 +44,8 @@ type Actor struct {
 
 	arrival   stall.Arrival // see overtaken.go
 	ownWrites *ownWrites    // nil outside a bulk request
+
+	bulkBudget *patch.Budget // nil outside a bulk request
 }
 
 // Authenticate verifies a SCIM token for the organization in the URL. The error does not reveal why a token was

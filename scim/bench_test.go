@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"domicile/scim"
+	"domicile/scim/schema"
 )
 
 const benchUser = `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:User","urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"],` +
@@ -90,6 +91,17 @@ func BenchmarkList(b *testing.B) {
 		{"userName_co_all", scim.Users, "count=100&filter=userName+co+%22user%22"},
 		{"emails_co_all", scim.Users, "count=100&filter=emails.value+co+%22user%22"},
 		{"scan_title", scim.Users, "count=100&filter=title+eq+%22Engineer%22"},
+		{"scan_modified", scim.Users, "filter=meta.lastModified+gt+%222999-01-01T00:00:00Z%22"},
+		{"scan_displayName", scim.Users, "filter=displayName+eq+%22Given4711+Family4711%22"},
+		{"scan_employeeNumber", scim.Users, "filter=" + schema.EnterpriseURN + ":employeeNumber+eq+%224711%22"},
+		{"scan_familyName", scim.Users, "filter=name.familyName+eq+%22Family4711%22"},
+		{"scan_phone", scim.Users, "filter=phoneNumbers.value+eq+%221%22"},
+		{"scan_phone_within_brackets", scim.Users, "filter=phoneNumbers%5Btype+eq+%22work%22%5D.value+eq+%221%22"},
+		{"two_userNames", scim.Users, "filter=userName+eq+%22user1@example.com%22+or+userName+eq+%22user2@example.com%22"},
+		{"sort_by_familyName", scim.Users, "count=100&sortBy=name.familyName"},
+		{"sort_by_familyName_last_100", scim.Users, "count=100&sortBy=name.familyName&startIndex=9901"},
+		{"sort_by_modified", scim.Users, "count=100&sortBy=meta.lastModified&sortOrder=descending"},
+		{"sort_by_emails", scim.Users, "count=100&sortBy=emails"},
 		{"groups_100", scim.Groups, "count=100"},
 		{"groups_without_members", scim.Groups, "count=100&excludedAttributes=members"},
 		{"group_displayName_eq", scim.Groups, "excludedAttributes=members&filter=displayName+eq+%22group+400%22"},

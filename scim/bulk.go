@@ -64,7 +64,7 @@ type bulkJob struct {
 // as soon as they exist.
 func (e *Engine) Bulk(ctx context.Context, a Actor, body []byte) (resp Response, err error) {
 	a = e.withOneRoomDecision(a)
-	a.ownWrites = new(ownWrites)
+	a.ownWrites, a.bulkBudget = new(ownWrites), new(patch.Budget)
 	r := e.newRequest(a, directory.SyncPost, opBulk, kinds)
 	defer r.finish(&resp, &err)
 	r.body.raw = body

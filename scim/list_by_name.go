@@ -1,6 +1,7 @@
 package scim
 
 import (
+	"iter"
 	"slices"
 
 	"domicile/fsm/state"
@@ -22,21 +23,18 @@ func (q *compiledQuery) isDescendingByName() bool {
 // nameAttribute returns the name attribute of a resource type. Its value is unique within an organization.
 func nameAttribute(kind Kind) string { return [kinds]string{"userName", "displayName"}[kind] }
 
-// listByName returns a page of all resources in name order, without decoding or sorting them. For descending order, it
-// takes the corresponding page from the other end and reverses it.
+// listByName returns a page of all resources in name order, without decoding or sorting them. It walks to the page from the nearer end.
 func listByName(o *state.Organization, q *compiledQuery, b *buffer) page {
 	kind := q.plans[0].kind
 	total := countRecords(o, kind)
-	first, last := min(q.start, total), min(q.start+q.count, total)
-	if q.isDescendingByName() {
+	first := min(q.start, total)
+	last := min(first+q.count, total)
+	isFromEnd := first > total-last
+	if isFromEnd {
 		first, last = total-last, total-first
 	}
-	seq := visibleRecords(o.UsersByNamePrefix(""), userRecord)
-	if kind == Groups {
-		seq = visibleRecords(o.GroupsByNamePrefix(""), groupRecord)
-	}
 	i := 0
-	for r := range seq {
+	for r := range recordsByName(o, kind, q.isDescendingByName() != isFromEnd) {
 		if i >= last {
 			break
 		}
@@ -45,8 +43,19 @@ func listByName(o *state.Organization, q *compiledQuery, b *buffer) page {
 		}
 		i++
 	}
-	if q.isDescendingByName() {
+	if isFromEnd {
 		slices.Reverse(b.records)
 	}
 	return page{total: total}
+}
+
+func recordsByName(o *state.Organization, kind Kind, descending bool) iter.Seq[record] {
+	users, groups := o.UsersByNamePrefix(""), o.GroupsByNamePrefix("")
+	if descending {
+		users, groups = o.UsersByNameDescending(), o.GroupsByNameDescending()
+	}
+	if kind == Groups {
+		return visibleRecords(groups, groupRecord)
+	}
+	return visibleRecords(users, userRecord)
 }

@@ -2,7 +2,6 @@ package scim
 
 import (
 	"context"
-	"iter"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -53,7 +52,7 @@ func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) 
 				return Response{}, err
 			}
 			current.decoded = before
-			change, err := doc.Apply(before)
+			change, err := doc.ApplyWithin(r.patchBudget(), before)
 			if err != nil {
 				return Response{}, err
 			}
@@ -148,7 +147,11 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 	}
 	if m.RemoveMatching != nil {
 		update.ExpectVersion = current.version
-		for _, member := range v.findMatchingMembers(current, m.RemoveMatching, members) {
+		matching, err := r.findMatchingMembers(v, current, m.RemoveMatching, members)
+		if err != nil {
+			return err
+		}
+		for _, member := range matching {
 			hasEffect, remove = true, append(remove, member.id)
 		}
 	}
@@ -160,24 +163,31 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 
 // findMatchingMembers returns the group members that match a filter, except those that the same request adds. A filter that
 // names users, unlike one that matches all of them, also finds restored members.
-func (v *view) findMatchingMembers(current record, n filter.Node, add []record) []record {
+func (r *request) findMatchingMembers(v *view, current record, n filter.Node, add []record) (found []record, err error) {
+	f := v.newMemberFilter(n)
+	countUpTo := func(limit int) int { return f.countCandidates(current.number, limit) }
+	if err := r.patchBudget().SpendOnMembers(countUpTo, f.Cost()); err != nil {
+		return nil, err
+	}
 	added := make(map[directory.Number]bool, len(add))
 	for _, member := range add {
 		added[member.number] = true
 	}
-	candidates := []iter.Seq[record]{v.members(&current)}
-	if anyone := (schema.Object{"value": "?", "$ref": "?", "display": "?", "type": "User"}); !filter.MatchElement(n, anyone) {
-		candidates = append(candidates, recordsByNumber(v.Organization, v.RestoredMembers(current.number, 0), findByNumber))
-	}
-	var found []record
-	for _, members := range candidates {
-		for member := range members {
-			if !added[member.number] && filter.MatchElement(n, v.linkObject(&member, "")) {
-				found = append(found, member)
-			}
+	anyone := schema.Object{"value": "?", "$ref": "?", "display": "?", "type": "User"}
+	for member := range f.find(current.number, !filter.MatchElement(n, anyone)) {
+		if !added[member.number] {
+			found = append(found, member)
 		}
 	}
-	return found
+	return found, nil
+}
+
+// patchBudget returns the budget for one attempt to apply a PATCH. The operations of a bulk request share theirs.
+func (r *request) patchBudget() *patch.Budget {
+	if r.bulkBudget != nil {
+		return r.bulkBudget
+	}
+	return new(patch.Budget)
 }
 
 // groupPatchResponse returns the response to a group PATCH. By default, a small group is returned in the body, and a

@@ -9,7 +9,6 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/scim/filter"
-	"domicile/scim/schema"
 )
 
 // plan describes how to find the resources of one type that match a filter. If only the kind field is set, the plan
@@ -26,16 +25,18 @@ type plan struct {
 	// substring is case-folded text that must occur in a candidate's name or email address. It only narrows the search;
 	// the filter is still evaluated.
 	substring string
-	// stringFilters are comparisons that each test one string attribute of a user. They let a scan reject most users
-	// cheaply.
-	stringFilters []filter.Compare
+	// alternatives holds an indexed plan for each operand of an "or". Together, they only narrow the search.
+	alternatives []plan
+	// screen holds the comparisons that each test one string attribute of a user. It may be nil. They are so cheap that the users whom
+	// they reject do not count toward maxScan.
+	screen filter.Node
 	// rest is the remainder of the filter, which a candidate must also match. It may be nil.
 	rest filter.Node
 }
 
 // hasFilter reports whether the plan can exclude any resources.
 func (p *plan) hasFilter() bool {
-	return p.index != nil || len(p.members) > 0 || len(p.stringFilters) > 0 || p.rest != nil
+	return p.index != nil || len(p.members) > 0 || p.screen != nil || p.rest != nil
 }
 
 // tryFastPlan is a fast path for filters of the form `attribute eq "text"`, which identity providers send most often.
@@ -93,27 +94,49 @@ func newPlan(kind Kind, n filter.Node) plan {
 	default:
 		p.useValuePathIndex(n)
 	}
+	if p.index == nil {
+		p.alternatives = findAlternatives(kind, rest)
+	}
 	if p.index == nil && kind == Users {
-		rest = slices.DeleteFunc(rest, func(term filter.Node) bool {
-			compare, _ := asStringComparison(term)
-			if compare.Ref.Attr == nil {
-				return false
-			}
-			_, ok := compare.StringAttribute()
-			if ok {
-				p.stringFilters = append(p.stringFilters, compare)
-			}
-			return ok
-		})
+		p.screen = conjunction(slices.DeleteFunc(slices.Clone(rest), func(term filter.Node) bool { return !isScreen(term) }))
+		rest = slices.DeleteFunc(rest, isScreen)
 	}
-	switch len(rest) {
-	case 0:
-	case 1:
-		p.rest = rest[0]
-	default:
-		p.rest = filter.And(rest)
-	}
+	p.rest = conjunction(rest)
 	return p
+}
+
+func isScreen(term filter.Node) bool {
+	compare, ok := term.(filter.Compare)
+	return ok && compare.TestsOneString()
+}
+
+// conjunction is the inverse of splitConjunction. It returns nil if there are no terms.
+func conjunction(terms []filter.Node) filter.Node {
+	switch len(terms) {
+	case 0:
+		return nil
+	case 1:
+		return terms[0]
+	}
+	return filter.And(terms)
+}
+
+// findAlternatives looks for a term such as `userName eq "a" or userName eq "b"`, in which each operand selects by an ID, a name or an
+// address. It returns the plans for those operands, or nil.
+func findAlternatives(kind Kind, terms []filter.Node) []plan {
+	for _, term := range terms {
+		var plans []plan
+		operands, _ := term.(filter.Or)
+		for _, operand := range operands {
+			if p := newPlan(kind, operand); p.looksUpByIdentity() {
+				plans = append(plans, p)
+			}
+		}
+		if len(plans) > 0 && len(plans) == len(operands) {
+			return plans
+		}
+	}
+	return nil
 }
 
 // searchableAttributes are the attributes that the ledger's search index covers.
@@ -122,7 +145,7 @@ var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 // extractRequiredSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
 // It returns "" if the search index does not apply. Surrounding spaces are trimmed, as they are in the index.
 func extractRequiredSubstring(kind Kind, compare *filter.Compare, value string) string {
-	if kind != Users || value == "" || !compare.Op.IsSubstring() ||
+	if kind != Users || value == "" || !(compare.Op == filter.Eq || compare.Op.IsSubstring()) ||
 		!slices.Contains(searchableAttributes, compare.Ref.String()) {
 		return ""
 	}
@@ -168,62 +191,25 @@ func (p *plan) candidates(o *state.Organization) (seq iter.Seq[record], scan boo
 	if p.index != nil {
 		return p.index.lookup(o, p.value), false
 	}
-	if p.kind != Users {
-		return recordsFrom(o, p.kind, 0), true
+	if p.alternatives != nil {
+		return p.unionOfAlternatives(o), false
 	}
-	users := o.UsersBySource(directory.SourceSCIM, 0)
 	if p.substring != "" {
-		users = o.CandidateUsersForQuery(directory.SourceSCIM, p.substring)
+		return visibleRecords(o.CandidateUsersForQuery(directory.SourceSCIM, p.substring), userRecord), true
 	}
+	return recordsFrom(o, p.kind, 0), true
+}
+
+func (p *plan) unionOfAlternatives(o *state.Organization) iter.Seq[record] {
 	return func(yield func(record) bool) {
-		for user := range users {
-			if p.matchesStringFilters(user) && !yield(userRecord(user)) {
-				return
+		seen := make(map[directory.Number]bool)
+		for _, alternative := range p.alternatives {
+			for r := range alternative.index.lookup(o, alternative.value) {
+				if !seen[r.number] && !yield(r) {
+					return
+				}
+				seen[r.number] = true
 			}
 		}
-	}, true
-}
-
-// matchesStringFilters reports whether the user matches all of p.stringFilters.
-func (p *plan) matchesStringFilters(user *directory.User) bool {
-	for i := range p.stringFilters {
-		name, _ := p.stringFilters[i].StringAttribute()
-		text, ok, conclusive := user.Attributes.LookupString(name)
-		if !conclusive {
-			text, ok = schema.DecodeStringAttribute(user.Attributes.Text(), name)
-		}
-		if !ok || !p.stringFilters[i].MatchString(text) {
-			return false
-		}
 	}
-	return true
-}
-
-// neededAttributes lists the attributes that are needed to filter and sort a resource.
-type neededAttributes struct {
-	separate []string // attributes that the ledger stores outside the document
-	stored   []string // attributes that are read from the stored document
-	schemas  bool     // whether the "schemas" attribute is needed; it is derived from the stored extensions
-}
-
-func collectNeededAttributes(rt *schema.ResourceType, kind Kind, n filter.Node, order filter.Sort) neededAttributes {
-	names := filter.ReferencedAttributes(n)
-	if sortBy := order.Attribute(); sortBy != "" && !slices.Contains(names, sortBy) {
-		names = append(names, sortBy)
-	}
-	var s neededAttributes
-	for _, name := range names {
-		switch {
-		case name == "schemas":
-			s.schemas = true
-			for _, extension := range rt.Extensions {
-				s.stored = append(s.stored, extension.Schema.ID)
-			}
-		case isStoredSeparately(kind, name):
-			s.separate = append(s.separate, name)
-		default:
-			s.stored = append(s.stored, name)
-		}
-	}
-	return s
 }

@@ -238,23 +238,25 @@ func isStoredSeparately(kind Kind, name string) bool {
 	return false
 }
 
+// stringFields holds the functions that read the separately stored attributes that are strings. They return "" if there is no value.
+var stringFields = map[string]func(v *view, r record) string{
+	"id":          func(v *view, r record) string { return v.scimID(&r) },
+	"externalId":  func(_ *view, r record) string { return r.externalID() },
+	"userName":    func(_ *view, r record) string { return r.user.UserName },
+	"displayName": func(_ *view, r record) string { return r.group.DisplayName },
+}
+
 // addAttribute adds a separately stored attribute to o, if the resource has a value for it.
 func (v *view) addAttribute(o schema.Object, r *record, name string) {
 	switch name {
-	case "id":
-		o[name] = v.scimID(r)
+	default:
+		if text := stringFields[name](v, *r); text != "" {
+			o[name] = text
+		}
 	case "meta":
 		o[name] = v.metaObject(r)
-	case "externalId":
-		if id := r.externalID(); id != "" {
-			o[name] = id
-		}
-	case "userName":
-		o[name] = r.user.UserName
 	case "active":
 		o[name] = r.user.IsActiveAtSource()
-	case "displayName":
-		o[name] = r.group.DisplayName
 	case "members":
 		o[name] = v.linkObjects(v.members(r), "")
 	case "groups":
@@ -289,8 +291,25 @@ func (v *view) linkObjects(records iter.Seq[record], label string) []any {
 }
 
 func (v *view) linkObject(r *record, label string) schema.Object {
-	if label == "" {
-		label = r.kind.String()
+	o := make(schema.Object, 4)
+	for _, name := range [...]string{"value", "$ref", "type", "display"} {
+		o[name] = v.linkValue(r, name)
 	}
-	return schema.Object{"value": v.scimID(r), "$ref": v.location(r), "type": label, "display": r.displayValue()}
+	if label != "" {
+		o["type"] = label
+	}
+	return o
+}
+
+// linkValue returns a sub-attribute of the element of "members" that refers to a record.
+func (v *view) linkValue(r *record, name string) string {
+	switch name {
+	case "value":
+		return v.scimID(r)
+	case "$ref":
+		return v.location(r)
+	case "type":
+		return r.kind.String()
+	}
+	return r.displayValue()
 }

@@ -15,12 +15,15 @@ const (
 	maxTime directory.Time = 253402300799999999
 )
 
+// renderedMillis returns the time that a response shows for t, in Unix milliseconds.
+func renderedMillis(t directory.Time) int64 { return int64(min(max(t, 0), maxTime)) / 1000 }
+
 // appendTime appends t in RFC 3339 format, in UTC and with milliseconds: 2026-01-31T12:00:00.000Z. It avoids
 // time.Format for speed, because a list contains two timestamps for each resource. The date calculation uses 400-year
 // eras and years that start on March 1.
 func appendTime(out []byte, t directory.Time) []byte {
 	const dayMillis = 24 * 60 * 60 * 1000
-	millis := int64(min(max(t, 0), maxTime)) / 1000
+	millis := renderedMillis(t)
 	rest := int(millis % dayMillis)
 	days := int(millis/dayMillis) + 719468 // days since 0000-03-01
 	era := days / 146097

@@ -208,6 +208,12 @@ func (d Document) Text() string {
 	return unsafe.String(unsafe.SliceData(text), length) // safe because nothing else refers to text
 }
 
+// TextIn is like Text, but reuses a buffer. The result and its substrings are valid only until the buffer is used again.
+func (d Document) TextIn(buffer *[]byte) string {
+	*buffer = d.Append((*buffer)[:0])
+	return unsafe.String(unsafe.SliceData(*buffer), len(*buffer))
+}
+
 // Append appends the unpacked JSON to out.
 func (d Document) Append(out []byte) []byte {
 	packed, length := d.splitLengthPrefix()
@@ -259,6 +265,34 @@ func (d Document) LookupString(name string) (text string, ok, certain bool) {
 	if pos >= len(packed) {
 		return "", false, true
 	}
+	return readPackedString(packed, pos)
+}
+
+// LookupEnterpriseString is like LookupString for an attribute of the enterprise extension.
+func (d Document) LookupEnterpriseString(name string) (text string, ok, certain bool) {
+	packed, length := d.splitLengthPrefix()
+	codes, known := codesByName[name]
+	if length == 0 || !known {
+		return "", false, false
+	}
+	_, extension, _ := strings.Cut(packed, enterpriseOpening)
+	for pos := range len(extension) {
+		switch c := extension[pos]; {
+		case c == codes[0] || c == codes[1]:
+			return readPackedString(extension, pos)
+		case c == '}' || mayOpenObject[c]:
+			return "", false, strings.IndexByte(extension, codes[0]) < 0 && strings.IndexByte(extension, codes[1]) < 0
+		}
+	}
+	return "", false, true
+}
+
+// enterpriseOpening is the packed form of the enterprise extension's key and opening brace. No attribute's name has a colon, so it
+// occurs only at the top level.
+var enterpriseOpening = string(appendPacked(nil, `"urn:ietf:params:scim:schemas:extension:enterprise:2.0:User":{`))
+
+// readPackedString returns the string value that follows the code of its name at pos, unless the value has escapes.
+func readPackedString(packed string, pos int) (text string, ok, certain bool) {
 	end := pos + 1
 	for end < len(packed) && packed[end] != '"' && packed[end] != '\\' && !isFragmentCode(packed[end]) {
 		end++

@@ -122,6 +122,11 @@ func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User
 		func(u *directory.User) bool { return strings.HasPrefix(u.UserNameKey, prefix) })
 }
 
+// UsersByNameDescending iterates over all users in reverse order of their case-folded names.
+func (o *Organization) UsersByNameDescending() iter.Seq[*directory.User] {
+	return o.usersByName.Backwards()
+}
+
 // UsersByExternalID iterates over the users with exactly this externalId, in creation order.
 func (o *Organization) UsersByExternalID(id string) iter.Seq[*directory.User] {
 	return tree.TakeWhile(tree.From(o.usersByExternalID, &directory.User{ExternalID: id}),
@@ -197,6 +202,11 @@ func (o *Organization) GroupsStartingAt(key string) iter.Seq[*directory.Group] {
 func (o *Organization) GroupsByNamePrefix(prefix string) iter.Seq[*directory.Group] {
 	return tree.TakeWhile(tree.From(o.groupsByName, &directory.Group{DisplayNameKey: prefix}),
 		func(g *directory.Group) bool { return strings.HasPrefix(g.DisplayNameKey, prefix) })
+}
+
+// GroupsByNameDescending iterates over all groups in reverse order of their case-folded names.
+func (o *Organization) GroupsByNameDescending() iter.Seq[*directory.Group] {
+	return o.groupsByName.Backwards()
 }
 
 // GroupsByExternalID iterates over the groups with exactly this externalId, in creation order.

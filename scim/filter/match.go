@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+	"time"
 
 	"domicile/scim/schema"
 )
@@ -67,19 +68,22 @@ func (c Compare) match(o schema.Object) bool {
 	return anyValueMatches(c.Ref, o, func(v any) bool { return c.matchValue(c.Op, v) })
 }
 
-// StringAttribute reports whether the comparison depends only on one stored, single-valued string attribute, and
-// returns that attribute's name. The caller can evaluate such a comparison with MatchString. A resource that lacks the
-// attribute does not match.
-func (c Compare) StringAttribute() (attribute string, ok bool) {
+// TestsOneString reports whether the comparison depends only on one stored, single-valued string attribute of the core schema, and
+// fails if a resource lacks it.
+func (c Compare) TestsOneString() bool {
 	a := c.Ref.Attr
 	_, isText := c.Value.(string)
-	ok = isText && c.Op != Ne && c.Ref.URN == "" && c.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued &&
-		a.IsStored()
-	return a.Name, ok
+	return isText && c.Op != Ne && c.Ref.URN == "" && c.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued && a.IsStored()
 }
 
-// MatchString reports whether a string value satisfies the comparison.
-func (c Compare) MatchString(text string) bool { return c.matchValue(c.Op, text) }
+// MatchString reports whether a string value satisfies the comparison, whose operator must not be "ne".
+func (c *Compare) MatchString(text string) bool { return c.matchString(c.Op, text) }
+
+// ComparesTimes reports whether the comparison treats its operand as a time.
+func (c *Compare) ComparesTimes() bool { return !c.when.IsZero() }
+
+// MatchTime is like MatchString for a comparison of times.
+func (c *Compare) MatchTime(at time.Time) bool { return satisfiesOrder(c.Op, at.Compare(c.when)) }
 
 // anyValueMatches reports whether the test function returns true for any value of the given attribute.
 func anyValueMatches(ref schema.Ref, o schema.Object, test func(any) bool) bool {
@@ -120,19 +124,24 @@ func (c Compare) matchValue(op Op, v any) bool {
 		operand, ok := c.Value.(json.Number)
 		return ok && satisfiesOrder(op, compareNumbers(stored, operand))
 	case string:
-		if !c.when.IsZero() {
-			at, ok := schema.ParseTime(stored)
-			return ok && satisfiesOrder(op, at.Compare(c.when))
-		}
-		if c.Ref.Target().CaseExact {
-			return satisfiesStringOp(op, stored, c.folded)
-		}
-		if op == Co {
-			return schema.ContainsFolded(stored, c.folded)
-		}
-		return satisfiesStringOp(op, schema.Fold(stored), c.folded)
+		return c.matchString(op, stored)
 	}
 	return false
+}
+
+func (c *Compare) matchString(op Op, stored string) bool {
+	switch {
+	case c.ComparesTimes():
+		at, ok := schema.ParseTime(stored)
+		return ok && satisfiesOrder(op, at.Compare(c.when))
+	case c.Ref.Target().CaseExact:
+		return satisfiesStringOp(op, stored, c.folded)
+	case op == Co:
+		return schema.ContainsFolded(stored, c.folded)
+	case op == Eq:
+		return schema.EqualsFolded(stored, c.folded)
+	}
+	return satisfiesStringOp(op, schema.Fold(stored), c.folded)
 }
 
 func satisfiesStringOp(op Op, stored, operand string) bool {

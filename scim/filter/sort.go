@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+	"time"
 
 	"domicile/scim/schema"
 )
@@ -64,8 +65,37 @@ func (s Sort) String() string {
 // Key is the sort key of a resource.
 type Key struct {
 	present bool
-	number  float64
+	nanos   int32   // of a time
+	number  float64 // for a time, its Unix seconds
 	text    string
+}
+
+// TimeKey returns the sort key of a dateTime.
+func TimeKey(at time.Time) Key {
+	return Key{present: true, number: float64(at.Unix()), nanos: int32(at.Nanosecond())}
+}
+
+// Clone returns a key that shares no memory with the value that it was computed from.
+func (k Key) Clone() Key {
+	k.text = strings.Clone(k.text)
+	return k
+}
+
+// Ref returns the attribute to sort by.
+func (s Sort) Ref() schema.Ref { return s.ref }
+
+// StringKey returns the sort key for a string value of the attribute.
+func (s Sort) StringKey(text string) Key {
+	a := s.ref.Target()
+	if a.Type == schema.TypeDateTime {
+		if at, ok := schema.ParseTime(text); ok {
+			return TimeKey(at)
+		}
+	}
+	if !a.CaseExact {
+		text = schema.Fold(text)
+	}
+	return Key{present: true, text: text}
 }
 
 // Key returns the sort key of a resource. For a multi-valued attribute, it uses the primary value, or the first value
@@ -124,16 +154,7 @@ func sortValue(v any) any {
 func (s Sort) keyForValue(v any) Key {
 	switch v := v.(type) {
 	case string:
-		a := s.ref.Target()
-		if a.Type == schema.TypeDateTime {
-			if at, ok := schema.ParseTime(v); ok {
-				return Key{present: true, text: at.UTC().Format("2006-01-02T15:04:05.000000000")}
-			}
-		}
-		if !a.CaseExact {
-			v = schema.Fold(v)
-		}
-		return Key{present: true, text: v}
+		return s.StringKey(v)
 	case bool:
 		return Key{present: true, text: strconv.FormatBool(v)}
 	case json.Number:
@@ -159,5 +180,5 @@ func compareKeys(a, b Key) int {
 		}
 		return 1
 	}
-	return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.text, b.text))
+	return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.nanos, b.nanos), strings.Compare(a.text, b.text))
 }

@@ -32,10 +32,17 @@ func (doc *Document) Quirks() []schema.QuirkUse { return doc.quirks }
 // Apply performs the operations, in order, on a copy of the current resource. The resource must be in the form that
 // schema.Decode returns. The original is never modified, even if an operation fails.
 func (doc *Document) Apply(current schema.Object) (*Change, error) {
+	return doc.ApplyWithin(new(Budget), current)
+}
+
+// ApplyWithin is like Apply for a document that shares its budget, such as an operation of a bulk request.
+func (doc *Document) ApplyWithin(budget *Budget, current schema.Object) (*Change, error) {
 	e := resourceEditor{
 		Lenience: schema.Lenience{Dialect: doc.dialect, Quirks: slices.Clone(doc.quirks)},
 		o:        schema.Clone(current),
 		rt:       doc.rt,
+		budget:   budget,
+		lists:    map[*schema.Attribute]*valueList{},
 	}
 	var members membersChangeBuilder
 	for _, s := range doc.steps {
@@ -61,8 +68,10 @@ func (doc *Document) Apply(current schema.Object) (*Change, error) {
 // resourceEditor applies steps to a resource, modifying it in place.
 type resourceEditor struct {
 	schema.Lenience
-	rt *schema.ResourceType
-	o  schema.Object
+	rt     *schema.ResourceType
+	o      schema.Object
+	budget *Budget
+	lists  map[*schema.Attribute]*valueList // the multi-valued attributes that steps have used
 }
 
 func (e *resourceEditor) apply(s step) error {
@@ -82,7 +91,7 @@ func (e *resourceEditor) apply(s step) error {
 	case s.path.Attr.MultiValued:
 		err = e.applyMultiValued(parent, s)
 	case s.path.Sub != nil:
-		applySubAttribute(parent, s)
+		err = e.applySubAttribute(parent, s)
 	default:
 		applySingleValued(parent, s)
 	}
@@ -98,7 +107,8 @@ func (e *resourceEditor) pruneEmpty(steps []step) {
 			continue
 		}
 		parent := e.parentObject(s.path.URN)
-		if list, ok := parent[a.Name].([]any); ok {
+		if list, ok := parent[a.Name].([]any); ok && e.lists[a] != nil {
+			delete(e.lists, a) // Each list is pruned once.
 			if list = slices.DeleteFunc(list, a.IsEmpty); len(list) == 0 {
 				delete(parent, a.Name)
 			} else {
@@ -158,15 +168,25 @@ func applySingleValued(parent schema.Object, s step) {
 }
 
 // applySubAttribute sets or clears a sub-attribute of a single-valued complex attribute.
-func applySubAttribute(parent schema.Object, s step) {
+func (e *resourceEditor) applySubAttribute(parent schema.Object, s step) error {
 	name := s.path.Attr.Name
 	old, _ := parent[name].(schema.Object)
+	if err := e.spendOnSubAttribute(old, s); err != nil {
+		return err
+	}
 	merged := s.applyToComplexValue(old)
 	if len(merged) == 0 {
 		delete(parent, name)
 	} else {
 		parent[name] = merged
 	}
+	return nil
+}
+
+// spendOnSubAttribute counts a step's pass over a multi-valued sub-attribute, which only custom schemas have.
+func (e *resourceEditor) spendOnSubAttribute(old schema.Object, s step) error {
+	list, _ := old[s.path.Sub.Name].([]any)
+	return e.budget.spendOnElements(len(list), 1)
 }
 
 // applyToComplexValue applies the step to a sub-attribute of a complex value, and returns the updated value.

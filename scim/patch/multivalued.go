@@ -9,52 +9,34 @@ import (
 	"domicile/scim/schema"
 )
 
-// valueList holds the elements of a multi-valued attribute while a step is applied. The changed field lists the indexes
-// of the elements that the step created or modified. If a changed element is primary, it becomes the only primary
-// element.
-type valueList struct {
-	list    []any
-	changed []int
-}
-
-func (v *valueList) append(element any) {
-	v.changed = append(v.changed, len(v.list))
-	v.list = append(v.list, element)
-}
-
-// set replaces the element at index i and marks it as changed.
-func (v *valueList) set(i int, element any) {
-	v.changed = append(v.changed, i)
-	v.list[i] = element
-}
-
 // applyMultiValued applies a step to a multi-valued attribute.
 func (e *resourceEditor) applyMultiValued(parent schema.Object, s step) error {
 	a := s.path.Attr
-	list, _ := parent[a.Name].([]any)
-	v := valueList{list: slices.Clone(list)}
+	v := e.listOf(parent, a)
 	var err error
 	switch {
 	case s.path.Filter != nil || s.path.Sub != nil:
-		err = e.applyToMatches(&v, s)
+		err = e.applyToMatches(v, s)
 	case s.verb == add:
-		addValues(&v, a, s.value)
+		addValues(v, s.value)
+	case s.verb == replace && s.bare:
+		v.reset(schema.KeepLabels(a, v.list, cloneElements(s.value)))
 	case s.verb == replace:
-		if v.list = cloneElements(s.value); s.bare {
-			v.list = schema.KeepLabels(a, list, v.list)
-		}
+		v.reset(cloneElements(s.value))
 	case s.hasValue:
-		v.list = slices.DeleteFunc(v.list, newElementMatcher(a, s.value))
+		var listed []int
+		listed, err = e.findListed(v, s.value)
+		v.removeAt(listed)
 	default:
-		v.list = nil
+		v.reset(nil)
 	}
 	if err == nil {
-		err = enforceSinglePrimary(&v, s.path)
+		err = enforceSinglePrimary(v, s.path)
 	}
 	if err != nil {
 		return err
 	}
-	if v.list, _ = schema.Dedupe(a, v.list); len(v.list) > schema.MaxValues {
+	if v.dedupe(); len(v.list) > schema.MaxValues {
 		return schema.NewError(schema.InvalidValue, s.path.String(),
 			"%s would have more than %d values after this operation", s.path,
 			schema.MaxValues)
@@ -65,6 +47,19 @@ func (e *resourceEditor) applyMultiValued(parent schema.Object, s step) error {
 		parent[a.Name] = v.list
 	}
 	return nil
+}
+
+// listOf returns the elements of an attribute for the next step.
+func (e *resourceEditor) listOf(parent schema.Object, a *schema.Attribute) *valueList {
+	list, _ := parent[a.Name].([]any)
+	v, isKnown := e.lists[a]
+	if !isKnown || len(list) == 0 { // An earlier step may have removed the attribute's extension.
+		v = &valueList{attr: a}
+		v.reset(slices.Clone(list))
+		e.lists[a] = v
+	}
+	v.changed = nil
+	return v
 }
 
 // cloneElements copies the elements of a step's value, because a Document may be applied more than once.
@@ -82,16 +77,10 @@ func cloneElements(value any) []any {
 
 // addValues appends the given elements to the list. An element that is already in the list is not appended again.
 // Instead, its other sub-attributes, such as primary, are merged into the existing element.
-func addValues(v *valueList, a *schema.Attribute, value any) {
-	indexByKey := make(map[string]int, len(v.list))
-	for i, element := range v.list {
-		indexByKey[schema.ValueKey(a, element)] = i
-	}
+func addValues(v *valueList, value any) {
 	for _, element := range cloneElements(value) {
-		key := schema.ValueKey(a, element)
-		i, exists := indexByKey[key]
-		if !exists {
-			indexByKey[key] = len(v.list)
+		i := v.indexOf(element)
+		if i < 0 {
 			v.append(element)
 			continue
 		}
@@ -112,11 +101,9 @@ func mergeDuplicate(existing, o schema.Object) schema.Object {
 
 // applyToMatches applies a step to the elements that match its path.
 func (e *resourceEditor) applyToMatches(v *valueList, s step) error {
-	var matches []int
-	for i, element := range v.list {
-		if s.path.Filter == nil || filter.MatchElement(s.path.Filter, element) {
-			matches = append(matches, i)
-		}
+	matches, err := e.findMatches(v, s.path.Filter)
+	if err != nil {
+		return err
 	}
 	whole := s.path.Sub == nil
 	clearsMatches := s.verb == replace && s.value == nil && len(matches) > 0
@@ -126,12 +113,15 @@ func (e *resourceEditor) applyToMatches(v *valueList, s step) error {
 			isRequested := newElementMatcher(s.path.Attr, s.value)
 			matches = slices.DeleteFunc(matches, func(i int) bool { return !isRequested(v.list[i]) })
 		}
-		v.list = omitElementsAt(v.list, matches)
+		v.removeAt(matches)
 	case s.verb != remove && len(matches) == 0:
 		return e.upsert(v, s)
 	case !whole:
 		for _, i := range matches {
 			if o, ok := v.list[i].(schema.Object); ok {
+				if err := e.spendOnSubAttribute(o, s); err != nil {
+					return err
+				}
 				v.set(i, s.applyToComplexValue(o))
 			}
 		}
@@ -141,16 +131,6 @@ func (e *resourceEditor) applyToMatches(v *valueList, s step) error {
 		}
 	}
 	return nil
-}
-
-func omitElementsAt(list []any, indexes []int) []any {
-	kept := make([]any, 0, len(list))
-	for i, element := range list {
-		if _, omit := slices.BinarySearch(indexes, i); !omit {
-			kept = append(kept, element)
-		}
-	}
-	return kept
 }
 
 // replaceElement applies the step's value to the matching element at index i. An add operation merges the value into
@@ -258,7 +238,7 @@ func enforceSinglePrimary(v *valueList, path filter.Path) error {
 	}
 	for i, element := range v.list {
 		if i != winner && schema.IsPrimary(element) {
-			v.list[i] = mergeComplexValue(element.(schema.Object), schema.Object{"primary": false})
+			v.set(i, mergeComplexValue(element.(schema.Object), schema.Object{"primary": false}))
 		}
 	}
 	return nil

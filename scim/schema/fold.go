@@ -39,6 +39,14 @@ func ContainsFolded(text, folded string) bool {
 	return false
 }
 
+// EqualsFolded reports whether Fold(text) equals a string that is already folded. It does not allocate if the text is ASCII.
+func EqualsFolded(text, folded string) bool {
+	if plain, _ := classifyASCII(text); !plain {
+		return Fold(text) == folded
+	}
+	return len(text) == len(folded) && strings.EqualFold(text, folded)
+}
+
 func toLowerByte(c byte) byte {
 	if 'A' <= c && c <= 'Z' {
 		return c + ('a' - 'A')

@@ -71,10 +71,48 @@ func skipString(s string, pos int) int {
 	}
 }
 
-// DecodeStringAttribute returns one top-level string attribute of a stored resource, without decoding the others.
-func DecodeStringAttribute(stored, name string) (text string, ok bool) {
-	o := Object{}
-	_ = DecodeAttributes(stored, []string{name}, o)
-	text, ok = o[name].(string)
-	return text, ok
+// AnyString reports whether a string value of an attribute passes a test. It reads a stored resource in place, and visits the same
+// values as a filter does: each element of a list, but not the elements of a list within an element.
+func AnyString(stored string, ref Ref, test func(string) bool) bool {
+	pos := 0
+	if ref.URN != "" {
+		pos = findValue(stored, pos, ref.URN)
+	}
+	if pos = findValue(stored, pos, ref.Attr.Name); !strings.HasPrefix(stored[pos:], "[") {
+		return testString(stored, pos, ref.Sub, test)
+	}
+	for ; pos < len(stored) && stored[pos] != ']'; pos = skipValue(stored, pos+1) { // An element follows a bracket or a comma.
+		if testString(stored, pos+1, ref.Sub, test) {
+			return true
+		}
+	}
+	return false
+}
+
+// testString reports whether the value at pos, or its sub-attribute if sub is not nil, is a string that passes the test.
+func testString(s string, pos int, sub *Attribute, test func(string) bool) bool {
+	if sub != nil {
+		pos = findValue(s, pos, sub.Name)
+	}
+	r := jsonReader{s: s, pos: pos}
+	if r.peek() != '"' {
+		return false
+	}
+	text, err := r.readString()
+	return err == nil && test(text)
+}
+
+// findValue returns the offset of a key's value in the object at pos. It returns len(s) if there is no such object or key.
+func findValue(s string, pos int, key string) int {
+	if !strings.HasPrefix(s[pos:], `{"`) {
+		return len(s)
+	}
+	for pos < len(s) && s[pos] != '}' {
+		end := skipString(s, pos+1) // The key follows an opening brace or a comma.
+		if s[pos+2:end-1] == key {
+			return end + 1
+		}
+		pos = skipValue(s, end+1)
+	}
+	return len(s)
 }

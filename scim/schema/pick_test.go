@@ -42,7 +42,12 @@ func TestDecodeAttributes(t *testing.T) {
 		}
 		for _, name := range []string{"externalId", "userName", "displayName", "title", "userType"} {
 			wanted, has := want[name].(string)
-			if text, ok := DecodeStringAttribute(string(stored), name); text != wanted || ok != has {
+			text := ""
+			ok := AnyString(string(stored), Ref{Attr: rt.Attribute(name)}, func(value string) bool {
+				text = value
+				return true
+			})
+			if text != wanted || ok != has {
 				t.Fatalf("%s: %s is %q (%t)", stored, name, text, ok)
 			}
 		}

@@ -1,0 +1,127 @@
+package patch
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"domicile/scim/filter"
+	"domicile/scim/schema"
+)
+
+func joinNumbered(n int, separator string, item func(i int) string) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = item(i)
+	}
+	return strings.Join(items, separator)
+}
+
+func userWithPhones(t testing.TB, n int) schema.Object {
+	return mustParseResource(t, schema.User(), `{"userName":"u","phoneNumbers":[`+
+		joinNumbered(n, ",", func(i int) string { return fmt.Sprintf(`{"value":"P%d","type":"work"}`, i) })+`]}`)
+}
+
+// displayUpdates returns operations that each have the same filter of 20 alternatives.
+func displayUpdates(operations int, comparison string) []byte {
+	alternatives := joinNumbered(20, " or ", func(i int) string { return fmt.Sprintf(`%s "P%d"`, comparison, i) })
+	path := "phoneNumbers[" + alternatives + "].display"
+	return patchBody(joinNumbered(operations, ",", func(int) string { return fmt.Sprintf(`{"op":"remove","path":%q}`, path) }))
+}
+
+func TestApply_enforcesLimitOnComparisons(t *testing.T) {
+	const allowed = MaxElementComparisons / (20 * schema.MaxValues)
+	for _, c := range []struct {
+		phones, operations int
+		comparison         string
+		isRefused          bool
+	}{
+		{schema.MaxValues, allowed, "type eq", false},
+		{schema.MaxValues, allowed + 1, "type eq", true},
+		{schema.MaxValues, MaxOperations, "value eq", false},
+		{shortList, MaxOperations, "type eq", false},
+	} {
+		_, err := Compile(schema.User(), displayUpdates(c.operations, c.comparison), userWithPhones(t, c.phones), schema.Interop())
+		if _, isLimit := errors.AsType[*LimitError](err); isLimit != c.isRefused || err != nil && !isLimit {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// Folding an element allocates, so the allocations show how many elements the operations examine.
+func TestApply_examinesOnlyTheNamedElements(t *testing.T) {
+	const size = 300
+	for _, operation := range []string{
+		`{"op":"replace","path":"phoneNumbers[value eq \"P%d\"].display","value":"d"}`,
+		`{"op":"remove","path":"phoneNumbers[type eq \"work\" and value eq \"P%d\"]"}`,
+		`{"op":"remove","path":"phoneNumbers","value":[{"value":"P%d"}]}`,
+		`{"op":"add","path":"phoneNumbers","value":[{"value":"Q%d"}]}`,
+	} {
+		doc, err := ParseDocument(schema.User(), patchBody(joinNumbered(size, ",", func(i int) string { return fmt.Sprintf(operation, i) })), schema.Interop())
+		if err != nil {
+			t.Fatal(err)
+		}
+		user, budget := userWithPhones(t, size), new(Budget)
+		allocations := testing.AllocsPerRun(1, func() { _, err = doc.ApplyWithin(budget, user) })
+		if err != nil || allocations > 100*size || budget.elements.Load() > 0 {
+			t.Errorf("%s: %v allocations, %d counted comparisons, %v", operation, allocations, budget.elements.Load(), err)
+		}
+	}
+}
+
+func TestFind_matchesAFullPass(t *testing.T) {
+	g := operationGenerator{rand.New(rand.NewPCG(1, 1))}
+	text := func() string { return pick(g, "a", "A", "b", "ß", "SS", "é", "e\u0301", "x²", "x2", "\u212a", "k") }
+	var randomFilter func(depth int) string
+	randomFilter = func(depth int) string {
+		switch n := g.IntN(5); {
+		case depth > 0 && n < 2:
+			return "(" + randomFilter(depth-1) + pick(g, " and ", " or ") + randomFilter(depth-1) + ")"
+		case depth > 0 && n == 2:
+			return "not (" + randomFilter(depth-1) + ")"
+		}
+		return pick(g, "value eq", "value eq", "value ne", "value co", "type eq") + ` "` + text() + `"`
+	}
+	elements := func(n int) (list []any) {
+		for range n {
+			list = append(list, pick(g, schema.Object{"value": text()}, schema.Object{"value": text(), "type": text()}, schema.Object{"type": text()}))
+		}
+		return list
+	}
+	e := resourceEditor{budget: new(Budget)}
+	for range 2000 {
+		path, _, err := filter.ParsePath(schema.User(), pick(g, "emails", "photos")+"["+randomFilter(3)+"]", schema.Interop())
+		if err != nil {
+			t.Fatal(err)
+		}
+		v := &valueList{attr: path.Attr}
+		v.reset(elements(8))
+		got, err := e.findMatches(v, path.Filter)
+		want := v.indexesWhere(func(i int) bool { return filter.MatchElement(path.Filter, v.list[i]) })
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("%s in %v: got %v (%v), want %v", path, v.list, got, err, want)
+		}
+		given := elements(2)
+		got, err = e.findListed(v, given)
+		want = v.indexesWhere(func(i int) bool { return newElementMatcher(v.attr, given)(v.list[i]) })
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("%v in %v: got %v (%v), want %v", given, v.list, got, err, want)
+		}
+	}
+}
+
+func BenchmarkApplyToLongList(b *testing.B) {
+	for _, comparison := range []string{"value eq", "display co"} {
+		for _, phones := range []int{100, 999} {
+			body, user := displayUpdates(2*phones, comparison), userWithPhones(b, phones)
+			b.Run(fmt.Sprint(comparison, " ", phones), func(b *testing.B) {
+				for b.Loop() {
+					_, _ = Compile(schema.User(), body, user, schema.Interop())
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package patch
+
+import (
+	"slices"
+
+	"domicile/scim/filter"
+	"domicile/scim/schema"
+)
+
+// findMatches returns the indexes of the elements that match a filter. Without a filter, all elements match.
+func (e *resourceEditor) findMatches(v *valueList, n filter.Node) ([]int, error) {
+	if n == nil {
+		n = filter.And{}
+	}
+	split := filter.SplitByValue(n)
+	isNamed := make(map[string]bool, len(split.Named))
+	for _, value := range split.Named {
+		isNamed[schema.Fold(value)] = true
+	}
+	candidates := v.indexesWhere(func(i int) bool { return split.Others != nil || isNamed[v.keys[i].folded] })
+	if err := e.budget.spendOnElements(len(candidates), split.Cost()); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(candidates, func(i int) bool {
+		if isNamed[v.keys[i].folded] {
+			return !filter.MatchElement(n, v.list[i])
+		}
+		return !filter.MatchElement(split.Others, v.list[i])
+	}), nil
+}
+
+// findListed returns the indexes of the elements that appear in the value of a remove operation.
+func (e *resourceEditor) findListed(v *valueList, value any) ([]int, error) {
+	given, _ := value.([]any)
+	isNamed := make(map[string]bool, len(given))
+	for _, element := range given {
+		isNamed[v.keysOf(element).exact] = true
+	}
+	matchesAnyValue := isNamed[""]
+	if matchesAnyValue {
+		if err := e.budget.spendOnElements(len(v.list), 1); err != nil {
+			return nil, err
+		}
+	}
+	isListed := newElementMatcher(v.attr, value)
+	return v.indexesWhere(func(i int) bool { return (matchesAnyValue || isNamed[v.keys[i].exact]) && isListed(v.list[i]) }), nil
+}
