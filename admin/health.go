@@ -76,6 +76,7 @@ func (s *Service) describeFailures(call api.Call, view *state.View, o *state.Org
 		SyncStoppedSince:     findSyncStop(view, o, now),
 		FailingConnections:   findFailingConnections(o, since),
 		SyncFailing:          isSyncFailing(o, since),
+		SyncThrottling:       findSyncThrottling(o, now),
 		SyncFailures: collections.Map(findUnresolvedSyncFailures(o, since), func(row *directory.SyncRow) api.SyncRow {
 			return toAPISyncRow(disclosure.RedactSyncRow(call.Caller, row), o)
 		}),

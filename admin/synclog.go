@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -117,6 +118,9 @@ func toAPISyncRow(row *directory.SyncRow, o *state.Organization) api.SyncRow {
 		Transition: transitionNames[transition],
 		Quirks:     row.Quirks,
 		Ignored:    row.Ignored,
+	}
+	if row.ThrottledRequests() > 0 {
+		out.Status, out.Principal = http.StatusTooManyRequests, o.Record().PrincipalName()
 	}
 	if directory.IsProviderActor(row.Actor) {
 		out.Principal = o.Record().PrincipalName()

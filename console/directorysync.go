@@ -58,9 +58,10 @@ type directorySyncData struct {
 	LastUsed         *time.Time      // time at which any SCIM token was last used; nil if the identity provider has not connected yet
 	Provider         *idp.Provider   // the identity provider used for sign-in; nil if there is none yet
 	Guides           []idp.Provider
-	Failures         int              // number of failures that are unresolved and not dismissed; 0 if the caller may not read the logs
-	Stops            []*attentionItem // why requests no longer arrive; empty if the caller may not read the logs
-	RejectedRequests int              // number of requests without a valid token, while the first valid one is awaited
+	Failures         int                 // number of failures that are unresolved and not dismissed; 0 if the caller may not read the logs
+	Stops            []*attentionItem    // why requests no longer arrive; empty if the caller may not read the logs
+	Throttling       *api.SyncThrottling // nil if no request was throttled recently, or the caller may not read the logs
+	RejectedRequests int                 // number of requests without a valid token, while the first valid one is awaited
 
 	Google       *api.GoogleSync // nil if Google Workspace is not connected
 	GoogleSignIn googleSignIn
@@ -109,6 +110,7 @@ func showDirectorySync(req *Request) (any, error) {
 		health.GoogleProblems = data.Google.Problems
 	}
 	data.Failures, data.Stops = len(listUndismissedSyncFailures(req, &health)), findSyncStops(req, &health)
+	data.Throttling = health.SyncThrottling
 	data.Status = refineGoogleStatus(findSyncStatus(&data.Organization, data.NotInPlan, &health, data.LastUsed != nil), data.Google)
 	if err != nil || !api.Do.GetAccess.Allows(req.Caller) {
 		return data, err

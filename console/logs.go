@@ -160,7 +160,7 @@ func showSyncLog(req *Request) (any, error) {
 
 // Guide returns the section about the entry's error, or "" if the request succeeded.
 func (r syncLogRow) Guide() ui.Guide {
-	if r.Outcome != "failed" {
+	if r.Status == 0 {
 		return ""
 	}
 	return findSyncErrorGuide(&r.SyncRow)

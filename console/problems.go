@@ -287,7 +287,8 @@ func syncDismissKey(req *Request, row *api.SyncRow) string {
 
 // findSyncErrorGuide returns the section about the error of a failed request.
 func findSyncErrorGuide(row *api.SyncRow) ui.Guide {
-	if row.Status == http.StatusForbidden || row.Status == http.StatusUnauthorized { // The cause is the plan or the token, not the user.
+	switch row.Status {
+	case http.StatusForbidden, http.StatusUnauthorized, http.StatusTooManyRequests: // The cause is the plan, the token or the rate, not the user.
 		return "docs/customers/sync-errors.md#the-idp-cannot-connect"
 	}
 	return "docs/customers/sync-errors.md#a-request-for-one-user-or-group-fails"

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -96,6 +97,8 @@ func (req *Request) describeSyncRow(row *api.SyncRow, actor actorView, subjectUR
 	format, ok := sentences[row.Outcome+" "+row.Resource+" "+classifySyncRow(row)]
 	switch {
 	case ok:
+	case row.Status == http.StatusTooManyRequests:
+		format = "Requests exceeded the rate limit"
 	case row.Outcome == "failed":
 		format = "{actor} sent a request that failed"
 	case row.Outcome == "noop" && subject != sentencePart{}:

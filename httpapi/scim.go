@@ -98,6 +98,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 		return actor, err
 	}
 	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
+		s.engine.Recorder.RecordThrottling(actor.Organization)
 		return actor, rateLimitError(wait,
 			"the organization has exceeded its rate limit, so the request was not processed; retry after the number of seconds in the Retry-After header")
 	}

@@ -51,7 +51,15 @@ type Health struct {
 	SyncStoppedSince     *time.Time           `json:"sync_stopped_since" doc:"The time of the last SCIM request, if the identity provider made requests on seven consecutive days, and then none for 72 hours. Otherwise null, as it is while directory sync is paused or off."`
 	GoogleProblems       []string             `json:"google_problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits|consent_expires" doc:"The problems of the sync with Google Workspace, most urgent first."`
 
+	SyncThrottling *SyncThrottling `json:"sync_throttling,omitempty" doc:"The SCIM requests of the last 24 hours that exceeded the rate limit, if there are any. They are not failures, because identity providers repeat them."`
+
 	CanDeriveEmails bool `json:"can_derive_emails" is:"optional" doc:"Whether derive_emails is off, and turning it on would change the address that applications get for at least one user."`
+}
+
+// SyncThrottling counts the SCIM requests that exceeded an organization's rate limit.
+type SyncThrottling struct {
+	Requests int       `json:"requests" doc:"The number of requests that got status 429. The value can be up to a minute out of date."`
+	Last     time.Time `json:"last_at" doc:"The time of the latest one."`
 }
 
 // RejectedCredential is a SCIM credential that no longer works, but is still being sent.

@@ -19,9 +19,9 @@ type SyncLogOperations struct {
 type SyncRow struct {
 	ID          string          `json:"id" doc:"The ID to pass to getSyncRow and replaySyncRow."`
 	At          time.Time       `json:"at" doc:"When the request was recorded."`
-	Actor       string          `json:"actor" doc:"Who made the request. The value is token:{id}, client:{id} or operator."`
+	Actor       string          `json:"actor" doc:"Who made the request. The value is token:{id}, client:{id} or operator, or scim for an entry that counts throttled requests."`
 	Principal   string          `json:"principal" doc:"A human-readable name for the actor. If the actor is the identity provider, the name comes from the organization's scim_principal setting."`
-	Method      string          `json:"method" doc:"The HTTP method, or an administrative action: convert, rename, restore or erase."`
+	Method      string          `json:"method" doc:"The HTTP method, or an administrative action: convert, rename, restore or erase. Empty in an entry that counts throttled requests."`
 	Resource    string          `json:"resource,omitempty" doc:"The resource type: User or Group."`
 	ResourceID  string          `json:"resource_id,omitempty" doc:"The ID of the user or group, if it is known."`
 	Name        string          `json:"name,omitempty" doc:"The userName or displayName of the resource."`
@@ -29,9 +29,9 @@ type SyncRow struct {
 	ActorName   string          `json:"actor_name,omitempty" label:"-" sheet:"-" doc:"The name of the user, API key or identity provider that made the request, if it is known."`
 	Transition  string          `json:"transition,omitempty" sheet:"-" is:"enum=deactivated|reactivated|converted_to_scim|converted_to_manual" doc:"How the request changed the user's status or source, if it did."`
 	Outcome     string          `json:"outcome" is:"enum=ok|failed|noop" doc:"The result of the request. The value is \"ok\" if the request made a change, \"failed\" if it failed, or \"noop\" if there was nothing to change."`
-	Status      int             `json:"status,omitempty" doc:"The HTTP status of a failed request."`
+	Status      int             `json:"status,omitempty" doc:"The HTTP status of a failed request, or 429 in an entry that counts throttled requests. The outcome of such an entry is \"noop\"."`
 	ScimType    string          `json:"scim_type,omitempty" doc:"The scimType of a failed request's error, such as uniqueness (RFC 7644 §3.12)."`
-	Detail      string          `json:"detail,omitempty" doc:"The error message of a failed request."`
+	Detail      string          `json:"detail,omitempty" doc:"The error message of a failed request, or the number of throttled requests."`
 	RequestID   string          `json:"request_id,omitempty" label:"request" doc:"The X-Request-Id header of the response."`
 	Client      string          `json:"client,omitempty" doc:"The product name from the caller's User-Agent header."`
 	Operations  string          `json:"operations,omitempty" doc:"The operations of a PATCH request, as the server interpreted them."`

@@ -47,6 +47,7 @@ type Recorder struct {
 	uses          map[directory.TokenID]*tokenUse
 	newUses       int // number of newly active tokens that have not been reported yet
 	rejections    map[rejectionKey]*bufferedRejection
+	throttlings   map[directory.OrganizationID]*bufferedThrottling
 	failures      map[directory.OrganizationID]*rowBuffer
 	buffered      int             // buffered rows across all organizations
 	loggedIgnored map[string]bool // deduplicates rows about ignored attributes within a one-minute cycle
@@ -80,6 +81,7 @@ func NewRecorder(proposer command.Proposer, now func() time.Time, reg prometheus
 		proposer: proposer, now: now, metrics: newRecorderMetrics(reg), flushNow: make(chan struct{}, 1),
 		uses:          make(map[directory.TokenID]*tokenUse),
 		rejections:    make(map[rejectionKey]*bufferedRejection),
+		throttlings:   make(map[directory.OrganizationID]*bufferedThrottling),
 		failures:      make(map[directory.OrganizationID]*rowBuffer),
 		loggedIgnored: make(map[string]bool),
 	}
@@ -275,6 +277,7 @@ func (r *Recorder) enqueueDueCommands(endOfCycle bool) {
 	defer r.mu.Unlock()
 	r.enqueueRows()
 	r.enqueueRejections(endOfCycle)
+	r.enqueueThrottlings(endOfCycle)
 	if endOfCycle {
 		clear(r.loggedIgnored)
 	}
