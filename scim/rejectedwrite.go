@@ -14,6 +14,8 @@ const (
 	maxRejectedBody = 64 << 10
 	// maxFailuresForRejected leaves room in the log, so that the holder of a revoked token cannot push other failures out of it.
 	maxFailuresForRejected = directory.MaxSyncFailures * 4 / 5
+	// maxFailuresForDeactivations is higher, so that other writes with such a token cannot hide that a leaver still has access.
+	maxFailuresForDeactivations = directory.MaxSyncFailures * 9 / 10
 )
 
 // RecordRejectedWrite adds a write that was sent with one of the organization's former bearer tokens to the sync log. Some identity
@@ -30,7 +32,7 @@ func (e *Engine) RecordRejectedWrite(ctx context.Context, org directory.Organiza
 		return
 	}
 	o, exists := view.Organization(org)
-	if !exists || !view.Settings().AcceptsSCIMTokens(o.Record()) || o.KeptSyncFailures() >= maxFailuresForRejected {
+	if !exists || !view.Settings().AcceptsSCIMTokens(o.Record()) || o.KeptSyncFailures() >= maxFailuresForDeactivations {
 		return
 	}
 	token, isFormer := e.findFormerToken(view, o, seal.HashToken(parseBearer(c.Authorization)))
@@ -40,7 +42,22 @@ func (e *Engine) RecordRejectedWrite(ctx context.Context, org directory.Organiza
 	r := e.newRequest(Actor{Organization: org, Token: token}, method, "", kind)
 	r.id, r.lastOrganization = id, o
 	r.body.raw, _ = io.ReadAll(io.LimitReader(body, maxRejectedBody))
-	e.Recorder.Add(org, r.newSyncRowForFormerToken())
+	if row := r.newSyncRowForFormerToken(); o.KeptSyncFailures() < maxFailuresForRejected || isUnreportedDeactivation(o, &row) {
+		e.Recorder.Add(org, row)
+	}
+}
+
+// isUnreportedDeactivation reports whether a row is a failed deactivation, unless the newest row about its user is one too.
+func isUnreportedDeactivation(o *state.Organization, row *directory.SyncRow) bool {
+	if !row.IsFailedDeactivation() {
+		return false
+	}
+	for earlier := range o.FindSyncRows(state.LogQuery{Keys: state.TextKeys(string(row.ID))}) {
+		if earlier.ID == row.ID {
+			return !earlier.IsFailedDeactivation()
+		}
+	}
+	return true
 }
 
 // findFormerToken returns the ID of a bearer token that has ended, unless an owner has marked it as retired.
