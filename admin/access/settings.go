@@ -57,15 +57,17 @@ func (s *Service) PutGroupMappings(ctx context.Context, call api.Call, in api.Ac
 				"the group mappings have changed since you loaded them; reload them and try again")
 			return nil
 		}
-		preview, err := s.previewChange(call, c, api.Paging{})
+		view, err := s.applyToCopy(call, c)
 		if err != nil {
 			return err
 		}
 		if err := checkDefaultRoleConfirmed(current, next, in.Confirm); err != nil {
 			return err
 		}
-		if preview.Digest != in.Preview {
-			return stalePreviewError(preview)
+		changed, _ := view.Organization(c.o.Record().ID)
+		if Compare(c.o, changed, CompareOptions{Now: s.now()}).Digest != in.Preview {
+			preview, err := s.previewChange(call, c, api.Paging{}) // Only the error needs the page of users and their reasons.
+			return cmp.Or(err, stalePreviewError(preview))
 		}
 		if c.isNoop() {
 			out = toAPIAccessSettings(c.o, current)

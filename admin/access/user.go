@@ -70,12 +70,30 @@ func findFormerGroupName(o *state.Organization, user *directory.User, group *dir
 
 // accessRenderer converts derived access and its reasons to their API form.
 type accessRenderer struct {
-	o      *state.Organization
-	starts map[groupTarget]directory.Time // caches findMappingStart, because the users on a page share their groups
+	o *state.Organization
+	// These cache findMappingStart and FindSyncRowForChange, because the users on a page share their groups.
+	starts   map[groupTarget]directory.Time
+	syncRows map[groupChange]*directory.SyncRow
+}
+
+// groupChange is a second in which users joined a group.
+type groupChange struct {
+	group  directory.ResourceID
+	second uint32
+}
+
+// findSyncRow returns the SCIM request that made a change, or nil.
+func (ar accessRenderer) findSyncRow(change groupChange) *directory.SyncRow {
+	row, ok := ar.syncRows[change]
+	if !ok {
+		row, _ = ar.o.FindSyncRowForChange(change.group, change.second)
+		ar.syncRows[change] = row
+	}
+	return row
 }
 
 func newAccessRenderer(o *state.Organization) accessRenderer {
-	return accessRenderer{o, make(map[groupTarget]directory.Time)}
+	return accessRenderer{o, make(map[groupTarget]directory.Time), make(map[groupChange]*directory.SyncRow)}
 }
 
 func (ar accessRenderer) toAPIAccess(a *directory.Access) api.UserAccess {
@@ -108,8 +126,7 @@ func (ar accessRenderer) toAPIReasons(team directory.TeamID, reasons []directory
 					if term := r.Membership.Term; term != nil {
 						out.Actor, out.Expires = term.Actor, term.Expires.UTCOrNil()
 					}
-				} else if row, ok := ar.o.FindSyncRowForChange(group.ID, since); ok {
-					// find the SCIM request that added the user to the group
+				} else if row := ar.findSyncRow(groupChange{group.ID, since}); row != nil {
 					out.Actor, out.Request = row.Actor, row.Request
 				}
 			}
