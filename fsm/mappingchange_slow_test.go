@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -147,4 +148,20 @@ func TestOwners_areThoseOfAFullScan(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// A node with a preparation also visits the users who have changed since, and would drop such a grant.
+func TestPutAccess_dropsRedundantRestoredGrantOfUnaffectedUser(t *testing.T) {
+	l := newLedgerAt(t, levels.Max)
+	l.mustApply("acme", newGroupCommand("staff", userID(0)))
+	put := &command.PutAccess{ExpectVersion: l.organization("acme").Rules().Settings().Version}
+	put.Settings.Auto.Roles = []directory.GroupRole{{Group: "staff", Role: directory.RoleAdministrator}}
+	put.ExpectVersion = l.mustApply("acme", put).Version
+	fork, o := l.fsm.View().ForkOrganization(l.organization("acme"))
+	user, _ := o.User(userID(0))
+	fork.PutGrant(o, &directory.Grant{User: user.Number, Role: directory.RoleAdministrator, Converted: true, Loss: 1, Expires: directory.Never})
+	result, view := DryRun(fork.Publish(), l.newCommand("acme", put))
+	if after, _ := view.Organization("acme"); !result.Changed || after.HasRestoredGrants() {
+		t.Errorf("the result is %+v, and the grant remains: %t", result, after.HasRestoredGrants())
+	}
 }
