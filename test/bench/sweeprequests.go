@@ -126,10 +126,8 @@ var sweepWrites = []sweepCycle{
 	newCycle("POST ~/users/allow-takeover  (dry run, for everybody)", `{"dry_run":true}`),
 	newCycle("POST ~/sign-in-preview  (require SSO, for everybody)", `{"require_sso":true}`),
 	newCycle("POST ~/sign-in-preview  (disable the connection, for everybody)", `{"disable_connection":"{connection}"}`),
-	newCycle(
-		"POST ~/preview  (rename)", `{"name":"Customer 0 number {n}"}`,
-		"PATCH ~  (rename)", `{"name":"Customer 0 number {n}"}`,
-	),
+	newCycle("POST ~/preview  (rename)", `{"name":"Customer 0 number {n}"}`),
+	newCycle("PATCH ~  (rename)", `{"name":"Customer 0 number {n}"}`),
 	newCycle(
 		"POST ~/connections/{connection}/preview-update  (rename)", `{"name":"Provider {n}"}`,
 		"PATCH ~/connections/{connection}  (rename)", `{"name":"Provider {n}"}`,
@@ -152,13 +150,11 @@ var sweepWrites = []sweepCycle{
 	),
 	newCycle(
 		"POST /api/v1/organizations", `{"slug":"new-{n}","name":"New {n}"}`,
-		"DELETE /api/v1/organizations/{$id}?allow_no_copy=true", "",
+		"DELETE /api/v1/organizations/{$id}", "",
 	),
 	newCycle("PUT /api/v1/applications/{application}  (rename)", `{"name":"Editor plugin {n}"}`),
-	newCycle(
-		"POST /api/v1/settings/preview  (same retention)", `{"new_scim":"active","request_rate":-1}`,
-		"PUT /api/v1/settings  (same retention)", `{"new_scim":"active","request_rate":-1}`,
-	),
+	newCycle("POST /api/v1/settings/preview  (same retention)", `{"new_scim":"active","request_rate":-1}`),
+	newCycle("PUT /api/v1/settings  (same retention)", `{"new_scim":"active","request_rate":-1}`),
 	newCycle("POST ~/connections/{connection}/reset-links  (dry run, for everybody)", `{"dry_run":true}`),
 
 	newFinalCycle(
