@@ -160,10 +160,7 @@ func deleteGroup(tx *txn, o *state.Organization, d *command.DeleteGroup) (comman
 	if current, ok := o.Group(d.ID); ok {
 		tx.syncTeamName(o, current)
 		o.DeleteTeamIfUnused(current.Team)
-		members := slices.Collect(o.MembersOf(current.Number))
-		o.DeleteGroup(current)
-		tx.recordFormerGroup(o, current, members)
-		tx.recordMembershipLoss(o, current.Number, members)
+		tx.removeGroup(o, current)
 	}
 	tx.subject = groupSyncSubject(group).withoutDocument()
 	tx.auditManual("group.deleted", string(d.ID), group.DisplayName)

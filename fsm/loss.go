@@ -39,6 +39,10 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 			users = append(users, user)
 		}
 	}
+	tx.recordProviderLoss(o, membershipLossStep(o, group), group, users...)
+}
+
+func membershipLossStep(o *state.Organization, group directory.Number) directory.LossStep {
 	cause := directory.LossStep{Cause: directory.LossGroupDeleted, Group: group}
 	if _, exists := o.GroupByNumber(group); exists {
 		cause.Cause = directory.LossRemovedFromGroup
@@ -46,7 +50,7 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 	if g, ok := o.ResolveGroup(group); ok {
 		cause.GroupName = g.DisplayName
 	}
-	tx.recordProviderLoss(o, cause, group, users...)
+	return cause
 }
 
 // isFromProvider reports whether the identity provider sent the command. It always returns false before v0.5.

@@ -120,6 +120,7 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 	if !slices.Equal(old.Domains, next.Domains) {
 		tx.noteChangedDomains(old, next)
 	}
+	tx.usePreparedUpdates(old, next)
 	emitEventsForAffectedUsers(tx, old, next)
 	endSessionsForRemovedEmails(tx, old, next)
 	if tightensSignInPolicy(old, next) {
@@ -136,13 +137,7 @@ func writeOrganization(tx *txn, old, next *directory.Organization) {
 // emitEventsForAffectedUsers emits feed events for users whose data has changed from an application's point of view.
 // That happens if the list of withheld attributes changes, or if an email address becomes verified or unverified.
 func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
-	affectsRecipient := !slices.Equal(old.Withheld, next.Withheld) &&
-		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
-			return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
-				return directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) &&
-					directory.AttributesOverlap(r.Attributes, name)
-			})
-		})
+	affectsRecipient := tx.affectsRecipient(old, next)
 	// Republish regardless of who currently receives the feed. An application may have copied the data with an API key
 	// or webhook that has since been replaced.
 	withheldChanged := tx.state.Level() >= levels.V0_19 && !slices.Equal(old.Withheld, next.Withheld)
@@ -151,12 +146,23 @@ func emitEventsForAffectedUsers(tx *txn, old, next *directory.Organization) {
 		return
 	}
 	o, _ := tx.state.WritableOrganization(next.ID)
-	for user := range o.AllUsers() {
+	for user := range o.UsersWithoutPreparedUpdates() {
 		if affectsRecipient || old.IsEmailVerified(user) != next.IsEmailVerified(user) ||
 			withheldChanged && haveDisclosedAttributesChanged(user, old, next) {
 			o.RepublishUser(user)
 		}
 	}
+}
+
+// affectsRecipient reports whether a reader of the feed lists an attribute that is newly withheld or disclosed.
+func (tx *txn) affectsRecipient(old, next *directory.Organization) bool {
+	return !slices.Equal(old.Withheld, next.Withheld) &&
+		slices.ContainsFunc(tx.state.Recipients(next.ID), func(r state.Recipient) bool {
+			return r.FollowsFeed && slices.ContainsFunc(slices.Concat(old.Withheld, next.Withheld), func(name string) bool {
+				return directory.ContainsAttribute(old.Withheld, name) != directory.ContainsAttribute(next.Withheld, name) &&
+					directory.AttributesOverlap(r.Attributes, name)
+			})
+		})
 }
 
 // haveDisclosedAttributesChanged reports whether an update to the organization changes which of the user's attributes are

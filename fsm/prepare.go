@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"domicile/fsm/command"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -20,9 +21,38 @@ type preparer struct {
 
 var preparers = map[command.Kind]preparer{
 	command.KindArrive:             {isLargeArrival, prepareArrival},
-	command.KindPutAccess:          {isLargeMappingChange, prepareMappingChange},
+	command.KindPutAccess:          {inOrganization(hasManyUsers), prepareMappingChange},
+	command.KindDeleteGroup:        {inOrganization(isLargeGroupDeletion), prepareGroupDeletion},
+	command.KindRemoveLeftover:     {inOrganization(isLargeGroupDeletion), prepareGroupDeletion},
+	command.KindUpdateOrganization: {inOrganization(mayUpdateManyUsers), prepareUserUpdates},
+	command.KindCheckDomain:        {inOrganization(mayUpdateManyUsers), prepareUserUpdates},
+	command.KindAddSubdomains:      {inOrganization(mayUpdateManyUsers), prepareUserUpdates},
+	command.KindDeleteDomain:       {inOrganization(mayUpdateManyUsers), prepareUserUpdates},
 	command.KindDeleteOrganization: {isLargeRemoval, prepareRemoval},
 	command.KindStepMove:           {isLargeRemoval, prepareRemoval},
+}
+
+// minPreparedUsers is the number of users from which a command that visits each of them is prepared.
+const minPreparedUsers = 1000
+
+// inOrganization adapts a function that takes the command's organization to preparer.isSlow.
+func inOrganization(isSlow func(*state.Organization, command.Payload) bool) func(*state.View, *command.Command) bool {
+	return func(view *state.View, c *command.Command) bool {
+		o, ok := view.Organization(c.Organization)
+		return ok && isSlow(o, c.Payload)
+	}
+}
+
+func hasManyUsers(o *state.Organization, _ command.Payload) bool {
+	active, deactivated := o.UserCountsByStatus()
+	return active+deactivated >= minPreparedUsers
+}
+
+// findPreparableOrganization returns the published version of the command's organization, if the effects on its users can be prepared.
+// Before v0.42, the cause of one user's loss can depend on another's grant. A leader of v0.42 may still have such a level.
+func (tx *txn) findPreparableOrganization() (*state.Organization, bool) {
+	source, ok := tx.state.Organization(tx.organizationID)
+	return source, ok && tx.state.Level() >= levels.V0_42
 }
 
 // preparations holds the results of Prepare until their commands are applied. It is safe for concurrent use.

@@ -91,7 +91,7 @@ func removeLeftover(tx *txn, o *state.Organization, r *command.RemoveLeftover) (
 	}
 	if refusal != nil {
 		tx.state.RollBack(checkpoint)
-		tx.cause, tx.lost = directory.LossStep{}, nil
+		tx.cause, tx.lost, tx.preparedLosses = directory.LossStep{}, nil, nil
 		return command.Result{}, refusal
 	}
 	return result, nil

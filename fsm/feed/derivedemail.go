@@ -8,18 +8,18 @@ import (
 	"domicile/fsm/state"
 )
 
-// emitDerivedEmails emits an update for each user whose derived address, or its verification, has changed without the user's own
-// record. The cause is a change of the organization, or another user who has taken or given up the address.
-func (e *emitter) emitDerivedEmails(numbers []directory.Number, after []*state.Person) {
+// findChangedDerivedEmails returns the users who have no event yet, but whose derived address, or its verification, has changed. The
+// cause is a change of the organization, or another user who has taken or given up the address.
+func (e *emitter) findChangedDerivedEmails(numbers []directory.Number, after []*state.Person) (users []*directory.User) {
 	o := e.organization
 	old, next := cmp.Or(e.changes.Record, o.Record()), o.Record()
 	isNew := e.changes.RecordChanged && e.changes.Record == nil // Every user of a snapshot or an arrival has an event already.
 	if isNew || !old.DeriveEmails && !next.DeriveEmails {
-		return
+		return nil
 	}
 	affected := slices.Concat(e.findAffectedByOrganization(old, next), e.findAffectedByOtherUsers(numbers, after))
 	if len(affected) == 0 {
-		return
+		return nil
 	}
 	hasEvent := make(map[directory.Number]bool)
 	for _, row := range e.rows {
@@ -30,16 +30,17 @@ func (e *emitter) emitDerivedEmails(numbers []directory.Number, after []*state.P
 	for _, user := range affected {
 		if !hasEvent[user.Number] {
 			hasEvent[user.Number] = true
-			e.emitUnchangedUser(user)
+			users = append(users, user)
 		}
 	}
+	return users
 }
 
 func (e *emitter) findAffectedByOrganization(old, next *directory.Organization) (users []*directory.User) {
 	if old.DeriveEmails == next.DeriveEmails && old.RootEmail == next.RootEmail && slices.Equal(old.Domains, next.Domains) {
 		return nil
 	}
-	for user := range e.organization.UsersBySource(directory.SourceSCIM, 0) {
+	for user := range e.organization.UsersWithoutPreparedUpdates() {
 		shown := e.shownUser(&state.Person{User: user, Former: e.organization.FormerPersonOf(user)})
 		address := next.DerivedEmail(shown)
 		isVerifiable := func(o *directory.Organization) bool {

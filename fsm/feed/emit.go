@@ -146,9 +146,13 @@ type emitter struct {
 	reductions   []AccessReduction
 }
 
+func (e *emitter) nextPosition() directory.EventPosition {
+	return directory.EventPosition{Seq: e.cause.Seq, Ordinal: e.ordinal, At: e.cause.At}
+}
+
 func (e *emitter) add(row *directory.EventRow) {
 	row.Organization = e.organization.Record().ID
-	row.EventPosition = directory.EventPosition{Seq: e.cause.Seq, Ordinal: e.ordinal, At: e.cause.At}
+	row.EventPosition = e.nextPosition()
 	row.Actor, row.Request = e.cause.Actor, e.cause.Request
 	e.ordinal += uint32(row.EventCount())
 	e.rows = append(e.rows, row)
@@ -168,16 +172,10 @@ func (e *emitter) emitAllEvents() {
 		e.add(&row)
 	}
 	e.emitConnections()
-	numbers := sortedKeys(c.People)
-	after := make([]*state.Person, len(numbers))
-	for i, n := range numbers {
-		after[i] = c.CurrentPerson(o, n)
-		e.emitUser(c.People[n], after[i])
-	}
-	for _, user := range c.Republished {
-		e.emitUnchangedUser(user)
-	}
-	e.emitDerivedEmails(numbers, after)
+	numbers, after := e.emitChangedUsers()
+	updates := cmp.Or(c.Updates, &state.PreparedUpdates{})
+	e.emitUnchangedUsers(c.Republished, &updates.Republished)
+	e.emitUnchangedUsers(e.findChangedDerivedEmails(numbers, after), &updates.DerivedEmails)
 	groups, teams := sortedKeys(c.Groups), sortedKeys(c.Teams)
 	for _, n := range groups {
 		e.emitGroup(n, c.Groups[n])
@@ -309,6 +307,17 @@ func newGroupEventRow(kind directory.EventKind, group *directory.Group) *directo
 	return &directory.EventRow{Kind: kind, Number: group.Number, ID: group.ID, Name: group.DisplayName}
 }
 
+// emitChangedUsers returns the sorted numbers of the users whom the command has touched, and their current states.
+func (e *emitter) emitChangedUsers() (numbers []directory.Number, after []*state.Person) {
+	numbers = sortedKeys(e.changes.People)
+	after = make([]*state.Person, len(numbers))
+	for i, n := range numbers {
+		after[i] = e.changes.CurrentPerson(e.organization, n)
+		e.emitUser(e.changes.People[n], after[i])
+	}
+	return numbers, after
+}
+
 func (e *emitter) emitUser(before, after *state.Person) {
 	if after.User == nil {
 		return
@@ -331,11 +340,16 @@ func (e *emitter) emitUser(before, after *state.Person) {
 	e.add(e.newUserEventRow(kind, after))
 }
 
-// emitUnchangedUser emits an update for a user whom applications see differently, although the record is the same.
-func (e *emitter) emitUnchangedUser(user *directory.User) {
-	e.add(e.newUserEventRow(directory.UserUpdated, &state.Person{
-		User: user, Former: e.organization.FormerPersonOf(user), Phone: e.organization.StoredPhone(user.Number),
-	}))
+// emitUnchangedUsers emits an update for each user whom applications see differently, although the record is the same. The prepared
+// updates of other users take their places in between.
+func (e *emitter) emitUnchangedUsers(users []*directory.User, prepared *state.UserUpdates) {
+	for _, user := range users {
+		e.ordinal += prepared.PlaceBefore(user, e.nextPosition())
+		e.add(e.newUserEventRow(directory.UserUpdated, &state.Person{
+			User: user, Former: e.organization.FormerPersonOf(user), Phone: e.organization.StoredPhone(user.Number),
+		}))
+	}
+	e.ordinal += prepared.PlaceBefore(nil, e.nextPosition())
 }
 
 // isPhonePolicyUnchanged reports whether the command left the organization's phone policy unchanged. The policy
@@ -393,25 +407,33 @@ func (e *emitter) emitGroupMembers() {
 			removed = append(removed, member)
 		}
 	}
-	e.emitMemberRows(directory.GroupMemberAdded, added)
-	e.emitMemberRows(directory.GroupMemberRemoved, removed)
+	e.emitMemberRows(directory.GroupMemberAdded, added, state.MemberList{})
+	e.emitMemberRows(directory.GroupMemberRemoved, removed, e.changes.Left)
 }
 
-func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.MembershipKey) {
+// emitMemberRows emits one row for each group.
+func (e *emitter) emitMemberRows(kind directory.EventKind, members []state.MembershipKey, prepared state.MemberList) {
 	slices.SortFunc(members, func(a, b state.MembershipKey) int {
 		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Member, b.Member))
 	})
-	var row *directory.EventRow
+	var lists []state.MemberList
 	for i, member := range members {
 		if i == 0 || members[i-1].Group != member.Group {
-			if row != nil {
-				e.add(row)
-			}
-			row = e.newMembershipEventRow(kind, member.Group)
+			lists = append(lists, state.MemberList{Group: member.Group})
 		}
-		row.People = append(row.People, member.Member)
+		last := &lists[len(lists)-1]
+		last.Members = append(last.Members, member.Member)
 	}
-	if row != nil {
+	if len(prepared.Members) > 0 {
+		i, found := slices.BinarySearchFunc(lists, prepared, func(a, b state.MemberList) int { return cmp.Compare(a.Group, b.Group) })
+		if !found {
+			lists = slices.Insert(lists, i, state.MemberList{Group: prepared.Group})
+		}
+		lists[i].Members = state.MergeNumbers(prepared.Members, lists[i].Members)
+	}
+	for _, list := range lists {
+		row := e.newMembershipEventRow(kind, list.Group)
+		row.People = list.Members
 		e.add(row)
 	}
 }

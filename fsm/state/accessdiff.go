@@ -8,7 +8,7 @@ import (
 	"domicile/fsm/tree"
 )
 
-// AccessDiff lists the users and teams on which new group mappings may have a different effect than in an earlier version of the
+// AccessDiff lists the users and teams on which a prepared command may have a different effect than in an earlier version of the
 // organization. Both lists are sorted, and may include users and teams that no longer exist.
 type AccessDiff struct {
 	Users []directory.Number
@@ -83,20 +83,24 @@ func MergeNumbers(a, b []directory.Number) []directory.Number {
 	return append(merged, a...)
 }
 
-// PutPreparedAccess is like PutAccess, but records changes only for the users and teams in diff. The rows supply the changes of
-// all other users' roles and teams, and are modified.
-func (o *Organization) PutPreparedAccess(settings *directory.AccessSettings, diff *AccessDiff, rows []*directory.EventRow) {
+// PutPreparedAccess is like PutAccess, but records changes only for the users and teams in diff. The caller must supply those of
+// all other users with AddPreparedEvents.
+func (o *Organization) PutPreparedAccess(settings *directory.AccessSettings, diff *AccessDiff) {
 	for _, team := range diff.Teams {
 		o.saveTeamForFeed(team)
 	}
 	for _, user := range diff.Users {
 		o.savePersonForFeed(user)
 	}
+	o.changes.MappingsChanged = true
+	o.activateAccess(directory.NewRules(settings))
+}
+
+// AddPreparedEvents records the changes of roles and teams for the users who are not in diff. It modifies the rows.
+func (o *Organization) AddPreparedEvents(rows []*directory.EventRow, diff *AccessDiff) {
 	for _, row := range rows {
 		if row.People = diff.RemoveUsersFrom(row.People); len(row.People) > 0 {
 			o.changes.Prepared = append(o.changes.Prepared, row)
 		}
 	}
-	o.changes.MappingsChanged = true
-	o.activateAccess(directory.NewRules(settings))
 }

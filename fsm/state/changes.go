@@ -16,6 +16,7 @@ type Changes struct {
 	Groups   map[directory.Number]*directory.Group // previous group records; a value is nil if the group is new
 	Members  map[MembershipKey]bool                // whether each membership existed before the command
 	Joined   JoinedMembers
+	Left     MemberList // removed by RemovePreparedMembers; they are in neither People nor Members
 	Teams    map[directory.TeamID]TeamInfo
 	Sessions []*directory.Session // sessions that ended
 	// Connections holds the previous value of each connection that was written or deleted. The value is nil for a new
@@ -29,8 +30,9 @@ type Changes struct {
 	Holds       []directory.EventRow           // questions that were asked or have ended
 	// DroppedGrants lists the overrides and expiring grants that were removed or replaced, which a loss must remember.
 	DroppedGrants []*directory.Grant
-	// Prepared holds the changes of roles and teams for the users who are not in People. Only PutPreparedAccess sets it.
+	// Prepared holds the changes of roles and teams for the users who are not in People. Only AddPreparedEvents sets it.
 	Prepared []*directory.EventRow
+	Updates  *PreparedUpdates // set by UsePreparedUpdates; otherwise nil
 	// MappingsChanged makes a change of the mappings trim the feed even if nobody is in People, as it does with a preparation.
 	MappingsChanged bool
 
@@ -42,7 +44,10 @@ type Changes struct {
 
 // JoinedMembers lists the users who were added to a group. It is an optimization for groups that grant only membership
 // in the group's own team. Every new member of such a group gains the same access, so that access is derived only once.
-type JoinedMembers struct {
+type JoinedMembers MemberList
+
+// MemberList lists some members of a group.
+type MemberList struct {
 	Group   directory.Number
 	Members []directory.Number // in ascending order
 }

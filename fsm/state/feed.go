@@ -91,6 +91,9 @@ func (s *State) AddEvents(o *Organization, rows []*directory.EventRow) {
 	if o != nil && s.level >= levels.V0_41 {
 		rows = s.addSessionEvents(o, rows)
 	}
+	if o != nil && o.changes.Updates != nil {
+		rows = s.addPreparedUpdates(o, rows)
+	}
 	for _, row := range s.skipOverflowingEvents(o, rows) {
 		s.addEventRow(o, row)
 	}
@@ -192,12 +195,18 @@ func (t *tables) firstExpiredOutlivingEvent(now directory.Time) (*event, bool) {
 // trimEvents drops an organization's oldest events until its feed is within the age and size limits, and returns their number.
 func (s *State) trimEvents(o *Organization, maxRows int) (rows int) {
 	limits := s.feedLimits(o)
+	var delivered directory.EventPosition
 	for ; rows < maxRows; rows++ {
 		oldest, ok := o.events.rows.Min()
 		if !ok || o.feed.size <= limits.Size && s.retentionTime(s.at) < oldest.at+limits.Age {
 			break
 		}
-		s.countPrunedEvent(o, oldest)
+		if rows == 0 {
+			delivered = s.earliestStreamCursor(o)
+		}
+		if delivered.Before(oldest.lastPosition()) {
+			s.countPrunedEvent(o, oldest)
+		}
 		s.dropEvent(o, oldest)
 		o.feed.droppedUpTo = oldest.lastPosition()
 	}

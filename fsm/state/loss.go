@@ -149,9 +149,9 @@ func (o *Organization) HasRoomForLosses(steps, facts int) bool {
 	return o.losses.steps.Len()+steps <= directory.MaxLossSteps && o.losses.facts.Len()+facts <= directory.MaxLossFacts
 }
 
-// AddLostAccessFacts is a bulk version of AddLossFact for lost teams and roles. It takes a list of users for each of the loss's
+// AddLossFacts is a bulk version of AddLossFact, for facts with the given group. It takes a list of users for each of the loss's
 // last steps.
-func (o *Organization) AddLostAccessFacts(loss *directory.Loss, steps [][]directory.Number) {
+func (o *Organization) AddLossFacts(loss *directory.Loss, group directory.Number, steps [][]directory.Number) {
 	count := 0
 	for _, users := range steps {
 		count += len(users)
@@ -160,12 +160,15 @@ func (o *Organization) AddLostAccessFacts(loss *directory.Loss, steps [][]direct
 	for _, users := range steps {
 		step++
 		for _, user := range users {
-			rows = append(rows, lossFact{loss.Seq, directory.LossFact{User: user, Group: directory.LostAccess, Step: step}})
+			rows = append(rows, lossFact{loss.Seq, directory.LossFact{User: user, Group: group, Step: step}})
 		}
 	}
 	before := o.countUsersInLoss(loss.Seq)
 	tree.Fill(&o.losses.facts, rows, func(row lossFact) uint64 { return uint64(row.User)<<32 | uint64(row.Step) })
 	loss.People += o.countUsersInLoss(loss.Seq) - before
+	if (directory.LossFact{Group: group}).IsMembership() {
+		loss.Memberships += count
+	}
 }
 
 func (o *Organization) countUsersInLoss(loss uint64) (count int) {

@@ -53,13 +53,7 @@ func (s *State) PreparePlaceholders(o *Organization) *Placeholders {
 // UsePlaceholders replaces the events of an organization that the same command must then delete. It brings the prepared feed up to
 // date, so its cost depends on what has changed since. It modifies p.
 func (s *State) UsePlaceholders(o *Organization, p *Placeholders) {
-	tree.Diff(p.region, s.events.rows, func(old, next **event) {
-		if next == nil {
-			tree.Delete(&p.replaced, *old)
-		} else {
-			tree.Set(&p.replaced, *next)
-		}
-	})
+	tree.RepeatChanges(&p.replaced, p.region, s.events.rows)
 	last := uint64(0)
 	tree.Diff(p.organization, o.events.rows, func(old, next **event) {
 		if seq := (*cmp.Or(old, next)).seq; seq != last {

@@ -1,6 +1,10 @@
 package state
 
-import "domicile/fsm/directory"
+import (
+	"math"
+
+	"domicile/fsm/directory"
+)
 
 // countPruned is called when retention drops the entries of one type from the first to the last position, which differ only in their
 // ordinals. It counts them for each of the organization's log streams that still waits for them. A reader could not find this out
@@ -26,6 +30,20 @@ func (s *State) countPruned(o *Organization, eventType string, first, last direc
 	for _, w := range changed {
 		Webhooks.Put(s, w)
 	}
+}
+
+// earliestStreamCursor returns the position up to which none of the organization's log streams waits for an entry.
+func (s *State) earliestStreamCursor(o *Organization) directory.EventPosition {
+	earliest := directory.EventPosition{Seq: math.MaxUint64}
+	if Webhooks.Count(s) == 0 {
+		return earliest
+	}
+	for w := range s.WebhooksOf(o.record.ID) {
+		if w.IsStream() && w.Cursor.Before(earliest) {
+			earliest = w.Cursor
+		}
+	}
+	return earliest
 }
 
 // countPrunedEvent is countPruned for a row of the feed.

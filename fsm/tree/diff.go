@@ -23,6 +23,17 @@ func Diff[T comparable](old, next Of[T], visit func(old, next *T)) {
 	}
 }
 
+// RepeatChanges makes the changes that turned old into next in a third tree.
+func RepeatChanges[T comparable](t *Of[T], old, next Of[T]) {
+	Diff(old, next, func(old, next *T) {
+		if next == nil {
+			Delete(t, *old)
+		} else {
+			Set(t, *next)
+		}
+	})
+}
+
 func takeFirst[T any](runs *[][]T) *T {
 	run := (*runs)[0]
 	if (*runs)[0] = run[1:]; len(run) == 1 {
