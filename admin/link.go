@@ -13,7 +13,6 @@ import (
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
-	"domicile/service/ledger"
 	"domicile/service/paging"
 )
 
@@ -120,50 +119,6 @@ func (s *Service) deleteAllLinkedAccounts(ctx context.Context, call api.Call, _ 
 	}
 	_, err = s.Propose(ctx, call, &command.DeleteLink{All: true, User: user})
 	return api.None{}, err
-}
-
-// resetLinks unlinks the identities of all active users at a connection.
-func (s *Service) resetLinks(ctx context.Context, call api.Call, in api.LinkReset) (api.LinkResetDone, error) {
-	// The ledger protects only the owners who are linked now. The reset also decides who can be linked to an owner later.
-	if !call.CanChangeOwners() {
-		return api.LinkResetDone{}, directory.Errorf(directory.KindForbidden, "",
-			"the API key must have the owners:write permission, because owners are matched again too")
-	}
-	view, before, err := s.ReadOrganization(ctx, call)
-	if err != nil {
-		return api.LinkResetDone{}, err
-	}
-	reset := &command.DeleteLink{All: true, Connection: directory.ConnectionID(call.ID)}
-	if _, ok := before.Connection(reset.Connection); !ok {
-		return api.LinkResetDone{}, ledger.NotFoundError("connection", call.ID)
-	}
-	if view, err = s.Preview(view, call, reset); err != nil {
-		return api.LinkResetDone{}, err
-	}
-	after, _ := view.Organization(before.Record().ID)
-	done := api.LinkResetDone{DryRun: in.DryRun}
-	for user := range before.AllUsers() {
-		if countAccounts(before, user.ID) != countAccounts(after, user.ID) {
-			done.Users++
-		}
-	}
-	if !in.DryRun {
-		_, err = s.Propose(ctx, call, reset)
-	}
-	return done, err
-}
-
-// countAccounts returns the number of current and retired links that identify a user.
-func countAccounts(o *state.Organization, user directory.ResourceID) (n int) {
-	for range o.LinksOf(user) {
-		n++
-	}
-	for _, retired := range o.RetiredLinksOf(user) {
-		if !retired.IsContradicted() {
-			n++
-		}
-	}
-	return n
 }
 
 var retirementCauses = map[directory.RetirementCause]string{

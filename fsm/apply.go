@@ -41,7 +41,8 @@ type txn struct {
 	cause directory.LossStep // the reason for any lost access; set only if the command's kind does not imply it
 	lost  []directory.Number // users whose loss of a membership or account is already recorded
 
-	preparedLosses []accessLoss // of the users for whom a change of the mappings has not derived access again
+	preparedLosses []accessLoss   // of the users for whom a prepared command has not derived access again
+	firstBatchAt   directory.Time // see command.LinkBatch.FirstAt
 
 	signInUser *directory.User // user whose invitation, credentials or linked account is being changed
 

@@ -20,6 +20,7 @@ import (
 
 const (
 	benchOrganization = "organization-00000000-0000-0000-0000"
+	benchProvider     = "token:2819c223-7f76-453a-919d-413861904646"
 	benchUsers        = 100_000
 )
 
@@ -37,6 +38,9 @@ func benchApply(b *testing.B, l *ledger, name string, p command.Payload, writes 
 		var times []time.Duration
 		for b.Loop() {
 			c := l.newCommand(benchOrganization, p)
+			if p.Kind() == command.KindDeleteGroup {
+				c.Actor = benchProvider
+			}
 			l.fsm.Prepare(&c)
 			l.applyEntries(l.encodeBenchEntries(len(writes), 1, func(i int) command.Payload { return writes[i] }))
 			runtime.GC()

@@ -158,8 +158,11 @@ func (tx *txn) followProvider(o *state.Organization, old *directory.User, profil
 }
 
 func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
-	if d.All {
-		return deleteAccountLinks(tx, o, d)
+	switch {
+	case d.All && d.User != "":
+		return deleteLinksOfUser(tx, o, d.User)
+	case d.All:
+		return resetLinks(tx, o, d)
 	}
 	link, ok := o.Link(d.Connection, d.Issuer, d.Subject)
 	if !ok {
@@ -174,39 +177,22 @@ func deleteAccountLink(tx *txn, o *state.Organization, d *command.DeleteLink) (c
 
 func anyLink(*directory.Link) bool { return true }
 
-func deleteAccountLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
-	changed := false
-	if d.User != "" {
-		user, ok := o.User(d.User)
-		if !ok {
-			return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", d.User)
-		}
-		var connections []string
-		for link := range o.LinksOf(user.ID) {
-			connections = append(connections, string(link.Connection))
-		}
-		for _, retired := range o.RetiredLinksOf(user.ID) {
-			connections = append(connections, string(retired.Connection))
-		}
-		if changed = tx.unlink(o, user, anyLink, anyLink); changed {
-			tx.audit("link.deleted", connections[0], "")
-		}
-	} else {
-		connection, ok := o.Connection(d.Connection)
-		if !ok {
-			return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", d.Connection)
-		}
-		isAtConnection := func(l *directory.Link) bool { return l.Connection == connection.ID }
-		isAtIssuer := func(l *directory.Link) bool { return l.Issuer == connection.Issuer }
-		for _, user := range slices.Collect(o.AllUsers()) {
-			// The link of a deactivated user is what keeps that person out.
-			changed = user.Active && tx.unlink(o, user, isAtConnection, isAtIssuer) || changed
-		}
-		tx.audit("link.deleted", string(d.Connection), "all active users")
+func deleteLinksOfUser(tx *txn, o *state.Organization, id directory.ResourceID) (command.Result, *directory.Error) {
+	user, ok := o.User(id)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "user %q not found", id)
 	}
-	if !changed {
+	var connections []string
+	for link := range o.LinksOf(user.ID) {
+		connections = append(connections, string(link.Connection))
+	}
+	for _, retired := range o.RetiredLinksOf(user.ID) {
+		connections = append(connections, string(retired.Connection))
+	}
+	if !tx.unlink(o, user, anyLink, anyLink) {
 		return command.Result{}, nil
 	}
+	tx.audit("link.deleted", connections[0], "")
 	return tx.resultForChange(tx.now), nil
 }
 

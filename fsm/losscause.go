@@ -39,7 +39,7 @@ func (tx *txn) recordAccessLoss(p command.Payload, reductions []feed.AccessReduc
 			n++
 		}
 		losses := tx.groupAccessLosses(o, p, reductions[:n])
-		tx.appendAccessLosses(o, losses)
+		tx.appendAccessLosses(o, tx.joinStepsOfEarlierBatches(o, losses))
 		if o.Record().ID == tx.organizationID {
 			own = losses
 		}

@@ -295,6 +295,9 @@ var replays = []replay{
 		"raise_level_26", "remind_restored", "keep_restored",
 	}},
 	{"replay_26_client_keys", false, []string{"raise_level_26", "use_client_assertion", "put_settings_6"}},
+	{"replay_26_link_batch", false, []string{
+		"raise_level_26", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "delete_link_4",
+	}},
 	{"replay_26_teams", false, []string{
 		"raise_level_26", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
 	}},

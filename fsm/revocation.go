@@ -29,6 +29,8 @@ func (tx *txn) listRevocations(c *command.Command, result command.Result) []stat
 	r := state.Revocation{Event: cmp.Or(providerEvents[kind], kind.String()), Organization: tx.organizationID, Subject: string(tx.subject.id)}
 	if replace, ok := c.Payload.(*command.ReplaceUser); ok && replace.Active {
 		r.Event = "user.adopted"
+	} else if reset, isReset := c.Payload.(*command.DeleteLink); isReset && reset.Batch != nil { // Later batches have no audit row.
+		r.Event, r.Subject = "link.deleted", string(reset.Connection)
 	} else if row := tx.auditRow; row != nil && !ok {
 		r.Event, r.Subject = row.Event, row.Subject
 	}

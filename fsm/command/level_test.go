@@ -44,7 +44,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_19
 		case slices.Contains(profileSamples, p), slices.Contains(vouchingSamples, p):
 			want = levels.V0_43
-		case slices.Contains(agentSettingsSamples, p), p == clientAssertionSample, p == secretDaysSample:
+		case slices.Contains(agentSettingsSamples, p), p == clientAssertionSample, p == secretDaysSample, p == linkBatchSample:
 			want = levels.V0_43
 		case p == invitedNamesSample:
 			want = levels.V0_41

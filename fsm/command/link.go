@@ -17,6 +17,35 @@ type DeleteLink struct {
 	// Connection. The command is then a no-op if there is nothing to unlink.
 	All  bool
 	User directory.ResourceID
+	// Batch limits All to some users at Connection. It may be nil. With a batch, Issuer is the connection's when the reset began.
+	Batch *LinkBatch
+}
+
+// LinkBatch is one part of a reset of a connection's links.
+type LinkBatch struct {
+	Users []LinkedUser
+	// FirstAt is the time of the reset's first batch that changed something, or 0 if there is none yet. Only that batch is audited.
+	FirstAt directory.Time
+}
+
+func (b *LinkBatch) fields(f wire.Fields) {
+	wire.List(f, &b.Users, func(f wire.Fields, u *LinkedUser) {
+		wire.Text(f, &u.ID)
+		wire.Int(f, &u.LinkCreated)
+	})
+	wire.Int(f, &b.FirstAt)
+}
+
+// LinkedUser is a user who had a link or a retired link when a reset began.
+type LinkedUser struct {
+	ID          directory.ResourceID
+	LinkCreated directory.Time // tells that link from a later one; 0 if the user had only retired links
+}
+
+// Selects reports whether the reset ends the user's current link. It keeps a later link, unless that continues a retired one, which
+// the reset declares to be worthless.
+func (u LinkedUser) Selects(link *directory.Link) bool {
+	return link.Created == u.LinkCreated || link.Evidence == directory.EvidenceRetiredLink
 }
 
 func (*DeleteLink) Kind() Kind { return KindDeleteLink }
@@ -27,6 +56,7 @@ func (d *DeleteLink) fields(f wire.Fields) {
 	f.Later(levels.V0_41, func(f wire.Fields) {
 		f.Bool(&d.All)
 		wire.Text(f, &d.User)
+		f.Later(levels.V0_43, func(f wire.Fields) { wire.Optional(f, &d.Batch, (*LinkBatch).fields) })
 	})
 }
 

@@ -242,7 +242,7 @@ func allSamples() []command.Payload {
 		restoredSamples, []command.Payload{oauthStreamSample, skipSample},
 		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample},
 		movedTeamSamples, scimUserGroupSamples, profileSamples, profileUserSamples, []command.Payload{invitedNamesSample},
-		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample})
+		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample})
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

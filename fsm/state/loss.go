@@ -149,6 +149,24 @@ func (o *Organization) HasRoomForLosses(steps, facts int) bool {
 	return o.losses.steps.Len()+steps <= directory.MaxLossSteps && o.losses.facts.Len()+facts <= directory.MaxLossFacts
 }
 
+// AddToLossStep adds users to a step that has recorded a lost team or role. It returns a copy of the step's loss, which the caller
+// must store, or false if there is no such step.
+func (o *Organization) AddToLossStep(seq uint64, number uint32, users []directory.Number) (*directory.Loss, bool) {
+	step, ok := o.LossStep(seq, number)
+	if !ok {
+		return nil, false
+	}
+	loss, _ := o.Loss(seq)
+	loss, step = new(*loss), new(*step)
+	before := o.losses.facts.Len()
+	for _, user := range users {
+		o.AddLossFact(loss, directory.LossFact{User: user, Group: directory.LostAccess, Step: number})
+	}
+	step.People += o.losses.facts.Len() - before
+	tree.Set(&o.losses.steps, step)
+	return loss, true
+}
+
 // AddLossFacts is a bulk version of AddLossFact, for facts with the given group. It takes a list of users for each of the loss's
 // last steps.
 func (o *Organization) AddLossFacts(loss *directory.Loss, group directory.Number, steps [][]directory.Number) {

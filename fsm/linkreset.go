@@ -1,0 +1,72 @@
+package fsm
+
+import (
+	"slices"
+
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
+	"domicile/fsm/state"
+)
+
+// resetLinks unlinks the active users at a connection: all of them, or those of one batch.
+func resetLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (command.Result, *directory.Error) {
+	connection, ok := o.Connection(d.Connection)
+	if !ok {
+		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", d.Connection)
+	}
+	changed := false
+	reset := func(user *directory.User, issuer string, isSelected func(*directory.Link) bool) {
+		isAtConnection := func(l *directory.Link) bool { return l.Connection == connection.ID && isSelected(l) }
+		isAtIssuer := func(l *directory.Link) bool { return l.Issuer == issuer }
+		// The link of a deactivated user is what keeps that person out.
+		changed = user.Active && tx.unlink(o, user, isAtConnection, isAtIssuer) || changed
+	}
+	if d.Batch == nil {
+		for _, user := range slices.Collect(o.AllUsers()) {
+			reset(user, connection.Issuer, anyLink)
+		}
+	} else {
+		tx.firstBatchAt = d.Batch.FirstAt
+		for _, listed := range d.Batch.Users {
+			if user, ok := o.User(listed.ID); ok {
+				reset(user, d.Issuer, listed.Selects)
+			}
+		}
+	}
+	if !changed {
+		return command.Result{}, nil
+	}
+	if tx.firstBatchAt == 0 {
+		tx.audit("link.deleted", string(connection.ID), "all active users")
+	}
+	return tx.resultForChange(tx.now), nil
+}
+
+// joinStepsOfEarlierBatches adds users to the steps in which earlier batches have recorded the same loss, and returns the other
+// losses. With steps of their own, many batches would evict the organization's older losses.
+func (tx *txn) joinStepsOfEarlierBatches(o *state.Organization, losses []accessLoss) (others []accessLoss) {
+	if tx.firstBatchAt == 0 {
+		return losses
+	}
+	open, ok := o.OngoingLoss(tx.now, tx.actor)
+	if !ok {
+		return losses
+	}
+	numbers := make(map[directory.LossStep]uint32)
+	for step := range o.LossSteps(open.Seq) {
+		if key := *step; step.At >= tx.firstBatchAt {
+			key.Loss, key.Number, key.People, key.At, key.Actor, key.Request = 0, 0, 0, 0, "", ""
+			numbers[key] = step.Number
+		}
+	}
+	for _, lost := range losses {
+		o.SweepLosses(len(lost.users), tx.now)
+		if loss, ok := o.AddToLossStep(open.Seq, numbers[lost.step], lost.users); ok {
+			loss.Last = tx.now
+			tx.finishAccessLossStep(o, loss, lost.users)
+		} else {
+			others = append(others, lost)
+		}
+	}
+	return others
+}
