@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -36,7 +37,10 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 	}
 	next.Created = base.Created
 	state.Applications.Put(tx.state, next)
-	tx.state.EnforceAgentRulesOfApplication(base)
+	// Before v0.43, any change also ends the expired grants that the sweep has not reached yet.
+	if !base.HasSameAgentRules(next) || tx.state.Level() < levels.V0_43 {
+		tx.state.EnforceAgentRulesOfApplication(base)
+	}
 	tx.auditManual("application.changed", string(p.ID), p.Name, auditDiff(tx, old, next, applicationAuditValues)...)
 	return tx.resultForChange(next.Created), nil
 }

@@ -81,6 +81,13 @@ func (o *Organization) CheckAgentGrant(a *Application, g *AgentGrant) *Error {
 	return nil
 }
 
+// HasSameAgentRules reports whether CheckAgentGrant and AgentLifetimes treat two versions of an application alike.
+func (a *Application) HasSameAgentRules(b *Application) bool {
+	acceptsSameAgents := a.AgentGrants == b.AgentGrants && a.IdentityAssertions == b.IdentityAssertions &&
+		slices.Equal(a.ClientDocuments, b.ClientDocuments) && slices.Equal(a.Organizations, b.Organizations)
+	return acceptsSameAgents && a.AgentIdleSeconds == b.AgentIdleSeconds && a.AgentLifetimeSeconds == b.AgentLifetimeSeconds
+}
+
 func (a *Application) acceptsAgent(g *AgentGrant) bool {
 	allowsClient := g.Client == "" || a.AllowsClientDocument(g.Client)
 	return a.AgentGrants && allowsClient && (!g.Asserted || a.IdentityAssertions)
