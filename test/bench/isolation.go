@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"domicile/cmd/domicile/node/config"
@@ -32,6 +31,9 @@ type isolationBench struct {
 	bystanders  []bystanders // clients of a small organization in each cluster; the first is in the original cluster
 	deleted     bool
 	frozenFor   time.Duration // the longest wait of the large organization's own writes during its move
+
+	signedIn      int       // number of users who have signed in
+	restoredUntil time.Time // when the restored access expires
 }
 
 // An isolationStep is an operation on the large organization. Only run is measured. Every prepare function creates what its
@@ -68,7 +70,7 @@ var isolationSteps = []isolationStep{
 }
 
 func isolationRowNames() (names []string) {
-	for _, step := range isolationSteps {
+	for _, step := range slices.Concat(isolationSteps, everybodySteps) {
 		names = append(names, isolationPrefix+step.name)
 	}
 	return names
@@ -138,24 +140,26 @@ func (b *isolationBench) writeUntilSnapshot(ctx context.Context) error {
 
 // openSessions signs in some of the users, because a suspension ends their sessions.
 func (b *isolationBench) openSessions(ctx context.Context) error {
+	return b.signInUsers(ctx, len(b.users)/usersPerSession)
+}
+
+// signInUsers connects an identity provider and signs in the first users, unless an earlier step has done so.
+func (b *isolationBench) signInUsers(ctx context.Context, count int) error {
+	if b.signedIn > 0 {
+		return nil
+	}
 	signIns, err := newSignInBench(ctx, b.benchmarkTarget)
 	if err != nil {
 		return err
 	}
-	errs := make([]error, signInClients)
-	var wg sync.WaitGroup
-	for i := range errs {
-		wg.Go(func() {
-			for n := i; n < len(b.users)/usersPerSession && errs[i] == nil; n += len(errs) {
-				var br *browser
-				if br, errs[i] = signIns.newBrowser(n); errs[i] == nil {
-					_, errs[i] = br.signIn(ctx, userEmail(n))
-				}
-			}
-		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+	b.signedIn = count
+	return forEachUser(count, func(n int) error {
+		br, err := signIns.newBrowser(n)
+		if err == nil {
+			_, err = br.signIn(ctx, userEmail(n))
+		}
+		return err
+	})
 }
 
 func (b *isolationBench) setSuspended(ctx context.Context, suspended bool) error {

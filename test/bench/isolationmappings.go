@@ -67,11 +67,28 @@ func (b *isolationBench) restoreLostTeams(ctx context.Context) error {
 	if err := errors.Join(prepareMappings("auto")(b, ctx), switchMappings("manual")(b, ctx)); err != nil {
 		return err
 	}
-	var page struct{ Losses []struct{ ID string } }
+	return b.restoreLatestLoss(ctx)
+}
+
+type lossSummary struct {
+	ID       string
+	Restored int
+}
+
+func (b *isolationBench) latestLoss(ctx context.Context) (lossSummary, error) {
+	var page struct{ Losses []lossSummary }
 	if err := b.callOrganization(ctx, http.MethodGet, "/losses", nil, &page); err != nil || len(page.Losses) == 0 {
-		return errors.Join(errors.New("found no loss to restore"), err)
+		return lossSummary{}, errors.Join(errors.New("found no loss"), err)
 	}
-	return b.callOrganization(ctx, http.MethodPost, "/losses/"+page.Losses[0].ID+"/restore", map[string]any{}, nil)
+	return page.Losses[0], nil
+}
+
+func (b *isolationBench) restoreLatestLoss(ctx context.Context) error {
+	loss, err := b.latestLoss(ctx)
+	if err != nil {
+		return err
+	}
+	return b.callOrganization(ctx, http.MethodPost, "/losses/"+loss.ID+"/restore", map[string]any{}, nil)
 }
 
 // convertedUsers returns as many users as one change of the mappings may convert.

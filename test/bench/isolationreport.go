@@ -35,9 +35,11 @@ func measureIsolation(ctx context.Context, w io.Writer, s settings, dir string) 
 		for turn := range binaries {
 			i := (run + turn) % len(binaries)
 			fmt.Fprintf(os.Stderr, "%s%srun %d of %d\n", binaryLabels[i], isolationPrefix, run+1, s.isolationRuns)
-			got, err := runIsolationSteps(ctx, s, region.Options{Binary: binaries[i], Dir: filepath.Join(dir, "isolation")})
-			if results[i] = append(results[i], got...); err != nil {
-				return errors.Join(fmt.Errorf("%s%w", binaryLabels[i], err), printIsolationResults(w, s, results))
+			for _, steps := range [][]isolationStep{isolationSteps, everybodySteps} {
+				got, err := runIsolationSteps(ctx, s, steps, region.Options{Binary: binaries[i], Dir: filepath.Join(dir, "isolation")})
+				if results[i] = append(results[i], got...); err != nil {
+					return errors.Join(fmt.Errorf("%s%w", binaryLabels[i], err), printIsolationResults(w, s, results))
+				}
 			}
 		}
 	}
@@ -45,7 +47,13 @@ func measureIsolation(ctx context.Context, w io.Writer, s settings, dir string) 
 }
 
 // runIsolationSteps runs the selected steps in a new region.
-func runIsolationSteps(ctx context.Context, s settings, options region.Options) (results []isolationResult, err error) {
+func runIsolationSteps(
+	ctx context.Context, s settings, steps []isolationStep, options region.Options,
+) (results []isolationResult, err error) {
+	steps = slices.DeleteFunc(slices.Clone(steps), func(step isolationStep) bool { return !s.isSelected(isolationPrefix + step.name) })
+	if len(steps) == 0 {
+		return nil, nil
+	}
 	defer os.RemoveAll(options.Dir)
 	b, err := startIsolationBench(options, withNewUsers(ctx, s.large))
 	defer b.close()
@@ -55,11 +63,12 @@ func runIsolationSteps(ctx context.Context, s settings, options region.Options) 
 	if err := b.addBystanders(ctx, b.benchmarkTarget); err != nil {
 		return nil, err
 	}
-	for _, step := range isolationSteps {
-		if !s.isSelected(isolationPrefix + step.name) {
+	for _, step := range steps {
+		got, err := b.measure(ctx, step)
+		if errors.Is(err, errNoSuchFeature) {
+			fmt.Fprintf(os.Stderr, "%s%s: %v\n", isolationPrefix, step.name, err)
 			continue
 		}
-		got, err := b.measure(ctx, step)
 		if err != nil {
 			return results, fmt.Errorf("%s: %w", step.name, err)
 		}
