@@ -38,6 +38,16 @@ func (s *Service) previewDerivedEmails(ctx context.Context, call api.Call, _ api
 	return out, nil
 }
 
+// CanDeriveEmails reports whether the setting is off, and turning it on would change an address. It may visit every user, so it is no
+// part of the health report, which programs poll.
+func (s *Service) CanDeriveEmails(ctx context.Context, call api.Call) (bool, error) {
+	if _, err := s.Authorize(api.Do.PreviewDerivedEmails.Spec, call); err != nil {
+		return false, err
+	}
+	o, err := s.Organization(ctx, call)
+	return err == nil && o.CanDeriveEmails(), err
+}
+
 func toAPIDerivedEmail(profile state.Profile) api.DerivedEmail {
 	return api.DerivedEmail{Email: profile.Email, Verified: profile.EmailVerified}
 }

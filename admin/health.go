@@ -50,24 +50,6 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 	if err != nil {
 		return api.Health{}, err
 	}
-	health := s.describeFailures(call, view, o)
-	health.CanDeriveEmails = o.CanDeriveEmails()
-	return health, nil
-}
-
-// FindFailures is getHealth without CanDeriveEmails, which visits every user.
-func (s *Service) FindFailures(ctx context.Context, call api.Call) (api.Health, error) {
-	if _, err := s.Authorize(api.Do.GetHealth.Spec, call); err != nil {
-		return api.Health{}, err
-	}
-	view, o, err := s.ReadOrganization(ctx, call)
-	if err != nil {
-		return api.Health{}, err
-	}
-	return s.describeFailures(call, view, o), nil
-}
-
-func (s *Service) describeFailures(call api.Call, view *state.View, o *state.Organization) api.Health {
 	since, now := s.healthPeriod()
 	return api.Health{
 		RejectedCredentials:  findRejectedCredentials(view, o, now),
@@ -80,7 +62,7 @@ func (s *Service) describeFailures(call api.Call, view *state.View, o *state.Org
 		SyncFailures: collections.Map(findUnresolvedSyncFailures(o, since), func(row *directory.SyncRow) api.SyncRow {
 			return toAPISyncRow(disclosure.RedactSyncRow(call.Caller, row), o)
 		}),
-	}
+	}, nil
 }
 
 // findFailingConnections returns the enabled connections with refusals that concern every user.

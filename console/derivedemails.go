@@ -45,9 +45,14 @@ func newDeriveEmailsAction(derive bool, done string) Action {
 }
 
 // checkDerivedEmails offers the setting. The offer can be dismissed, because an application may depend on today's addresses.
-func (l *attentionList) checkDerivedEmails(health *api.Health) {
-	if health.CanDeriveEmails && api.Do.PreviewDerivedEmails.Allows(l.req.Caller) {
+func (l *attentionList) checkDerivedEmails() error {
+	if !api.Do.PreviewDerivedEmails.Allows(l.req.Caller) {
+		return nil
+	}
+	canDerive, err := l.req.Console.CanDeriveEmails(l.req, l.req.NewCall())
+	if canDerive {
 		l.add(reminder, derivedEmailsGuide, "Applications get no email address for some users, or not their work address.").
 			link("Preview derived addresses", l.req.URL(derivedEmailsPath)).DismissKey = l.req.dismissKey("derived emails")
 	}
+	return err
 }

@@ -101,7 +101,7 @@ func showDirectorySync(req *Request) (any, error) {
 	}
 	var health api.Health
 	if err == nil && api.Do.GetHealth.Allows(req.Caller) {
-		health, err = req.Console.FindFailures(req, req.NewCall())
+		health, err = runOp(req, api.Do.GetHealth, api.None{})
 	}
 	if data.PrefersGoogle() { // A token would be for another identity provider, so Google's labels and steps would mislead.
 		data.Provider = nil

@@ -69,9 +69,9 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 	l.checkSyncStop(&health)
 	l.checkCredentials(&health)
 	l.checkSync(organization, &health)
-	l.checkDerivedEmails(&health)
+	err = l.checkDerivedEmails()
 	if organization != nil && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
-		err = l.checkLockout(organization)
+		err = cmp.Or(err, l.checkLockout(organization))
 	}
 	for _, check := range []struct {
 		requires Operation

@@ -52,8 +52,6 @@ type Health struct {
 	GoogleProblems       []string             `json:"google_problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits|consent_expires" doc:"The problems of the sync with Google Workspace, most urgent first."`
 
 	SyncThrottling *SyncThrottling `json:"sync_throttling,omitempty" doc:"The SCIM requests of the last 24 hours that exceeded the rate limit, if there are any. They are not failures, because identity providers repeat them."`
-
-	CanDeriveEmails bool `json:"can_derive_emails" is:"optional" doc:"Whether derive_emails is off, and turning it on would change the address that applications get for at least one user."`
 }
 
 // SyncThrottling counts the SCIM requests that exceeded an organization's rate limit.
