@@ -17,6 +17,11 @@ type preparingLedger struct {
 	watch     func(command.Command) // runs before each proposal, if set
 }
 
+var preparedKinds = map[command.Kind]bool{
+	command.KindPutAccess: true, command.KindArrive: true, command.KindDeleteGroup: true, command.KindRemoveLeftover: true,
+	command.KindUpdateOrganization: true, command.KindCheckDomain: true, command.KindAddSubdomains: true, command.KindDeleteDomain: true,
+}
+
 func (l *preparingLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	reachCheckpoint(ctx, true)
 	if l.watch != nil {
@@ -25,7 +30,7 @@ func (l *preparingLedger) Propose(ctx context.Context, c command.Command) (comma
 	if err := ctx.Err(); err != nil {
 		return command.Result{}, err
 	}
-	if kind := c.Payload.Kind(); kind != command.KindPutAccess && kind != command.KindArrive || !l.prepares && l.meanwhile == nil {
+	if !preparedKinds[c.Payload.Kind()] || !l.prepares && l.meanwhile == nil {
 		return l.Ledger.Propose(ctx, c)
 	}
 	if c.RequestID == (command.RequestID{}) {
