@@ -193,15 +193,20 @@ func TestPatch_removesTheMembersThatAFullPassWould(t *testing.T) {
 	}
 	before := members()
 	for range 300 {
-		text := "members[" + env.randomMemberFilter(everything) + "]"
-		path, _, err := filter.ParsePath(schema.Group(), text, schema.Interop())
-		if err != nil {
-			t.Fatal(err)
+		var operations []string
+		want := slices.Clone(before)
+		for range 1 + env.IntN(3) {
+			text := "members[" + env.randomMemberFilter(everything) + "]"
+			path, _, err := filter.ParsePath(schema.Group(), text, schema.Interop())
+			if err != nil {
+				t.Fatal(err)
+			}
+			operations = append(operations, fmt.Sprintf(`{"op":"remove","path":%q}`, text))
+			want = slices.DeleteFunc(want, func(member any) bool { return filter.MatchElement(path.Filter, member) })
 		}
-		env.patch(t, scim.Groups, group, fmt.Sprintf(`{"op":"remove","path":%q}`, text))
-		want := slices.DeleteFunc(slices.Clone(before), func(member any) bool { return filter.MatchElement(path.Filter, member) })
+		env.patch(t, scim.Groups, group, strings.Join(operations, ","))
 		if got := members(); !slices.EqualFunc(got, want, schema.Equal) {
-			t.Fatalf("%s:\ngot  %v\nwant %v", text, got, want)
+			t.Fatalf("%s:\ngot  %v\nwant %v", operations, got, want)
 		}
 		if _, err := env.Replace(t.Context(), env.actor, scim.Groups, group, body, scim.Query{}, scim.Conditions{}); err != nil {
 			t.Fatal(err)

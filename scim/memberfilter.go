@@ -9,42 +9,52 @@ import (
 	"domicile/scim/schema"
 )
 
-// memberFilter is a filter in brackets on the members of a group.
+// memberFilter selects the members of a group that match any of several filters in brackets.
 type memberFilter struct {
 	filter.ValueSplit
-	v     *view
-	whole filter.Node
-	// named holds the users and groups whose IDs the filter names, whether or not they are members.
-	named   []record
-	isNamed map[directory.Number]bool
-	needed  []string      // the sub-attributes that the filter refers to
-	link    schema.Object // reused for each member
+	v        *view
+	operands []memberOperand
+	// named holds the users and groups whose IDs the filters name, whether or not they are members.
+	named  []record
+	needed []string      // the sub-attributes that the filters refer to
+	link   schema.Object // reused for each member
 }
 
-func (v *view) newMemberFilter(n filter.Node) *memberFilter {
-	f := &memberFilter{
-		ValueSplit: filter.SplitByValue(n), v: v, whole: n, isNamed: map[directory.Number]bool{},
-		needed: filter.ReferencedAttributes(n), link: schema.Object{},
-	}
-	for _, id := range f.Named {
-		for _, kind := range bothKinds { // A user and a group can have been imported with the same ID.
-			if r, ok := findRecord(v.Organization, kind, id); ok && !f.isNamed[r.number] {
-				f.named, f.isNamed[r.number] = append(f.named, r), true
+// memberOperand is one of those filters. Each is split separately, so that its `value eq` comparisons cost nothing for the members
+// whom only the others name.
+type memberOperand struct {
+	filter.ValueSplit
+	isNamed map[directory.Number]bool
+}
+
+func (v *view) newMemberFilter(operands ...filter.Node) *memberFilter {
+	union := filter.Or(operands)
+	f := &memberFilter{ValueSplit: filter.SplitByValue(union), v: v, needed: filter.ReferencedAttributes(union), link: schema.Object{}}
+	isListed := map[directory.Number]bool{}
+	for _, n := range operands {
+		operand := memberOperand{filter.SplitByValue(n), map[directory.Number]bool{}}
+		for _, id := range operand.Named {
+			for _, kind := range bothKinds { // A user and a group can have been imported with the same ID.
+				r, ok := findRecord(v.Organization, kind, id)
+				if !ok {
+					continue
+				}
+				if !isListed[r.number] {
+					f.named = append(f.named, r)
+				}
+				operand.isNamed[r.number], isListed[r.number] = true, true
 			}
 		}
+		f.operands = append(f.operands, operand)
 	}
 	return f
 }
 
 func (f *memberFilter) matches(member *record) bool {
-	n := f.Others
-	if f.isNamed[member.number] {
-		n = f.whole
-	}
 	for _, name := range f.needed {
 		f.link[name] = f.v.linkValue(member, name)
 	}
-	return filter.MatchElement(n, f.link)
+	return slices.ContainsFunc(f.operands, func(o memberOperand) bool { return o.Matches(f.link, o.isNamed[member.number]) })
 }
 
 // find returns the members of a group that match. It lists the members only if one whom the filter does not name can match.

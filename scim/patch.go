@@ -163,8 +163,8 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 
 // findMatchingMembers returns the group members that match a filter, except those that the same request adds. A filter that
 // names users, unlike one that matches all of them, also finds restored members.
-func (r *request) findMatchingMembers(v *view, current record, n filter.Node, add []record) (found []record, err error) {
-	f := v.newMemberFilter(n)
+func (r *request) findMatchingMembers(v *view, current record, n filter.Or, add []record) (found []record, err error) {
+	f := v.newMemberFilter(n...)
 	countUpTo := func(limit int) int { return f.countCandidates(current.number, limit) }
 	if err := r.patchBudget().SpendOnMembers(countUpTo, f.Cost()); err != nil {
 		return nil, err

@@ -89,27 +89,6 @@ func SelectedValues(n Node, name string) (values []string, ok bool) {
 	return nil, false
 }
 
-// CountTerms returns the number of comparisons in a filter.
-func CountTerms(n Node) int {
-	sum := func(nodes []Node) (total int) {
-		for _, child := range nodes {
-			total += CountTerms(child)
-		}
-		return total
-	}
-	switch n := n.(type) {
-	case And:
-		return sum(n)
-	case Or:
-		return sum(n)
-	case Not:
-		return CountTerms(n.Node)
-	case ValuePath:
-		return CountTerms(n.Filter)
-	}
-	return 1
-}
-
 // ReferencedAttributes returns the top-level resource keys that a filter refers to, without duplicates. Each key is the
 // name of a common or core attribute, or the URN of an extension.
 func ReferencedAttributes(n Node) []string {

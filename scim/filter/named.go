@@ -8,14 +8,23 @@ type ValueSplit struct {
 	// Others is the filter for all other elements. It is nil if none of them matches.
 	Others Node
 
+	whole Node
 	terms int // the number of comparisons in the whole filter, apart from `value eq`
 }
 
 // SplitByValue analyzes a value filter (the filter in brackets).
 func SplitByValue(n Node) ValueSplit {
-	var s ValueSplit
+	s := ValueSplit{whole: n}
 	s.Others = s.withoutNamed(n)
 	return s
+}
+
+// Matches is like MatchElement. The caller says whether the element's value may be one of Named.
+func (s *ValueSplit) Matches(element any, isNamed bool) bool {
+	if isNamed {
+		return MatchElement(s.whole, element)
+	}
+	return s.Others != nil && MatchElement(s.Others, element)
 }
 
 // withoutNamed simplifies a filter on the assumption that every `value eq` is false. Nil stands for false, and an empty And for true.

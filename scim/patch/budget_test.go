@@ -51,6 +51,19 @@ func TestApply_enforcesLimitOnComparisons(t *testing.T) {
 	}
 }
 
+func TestCompile_doesNotCountValueEqInMemberFilters(t *testing.T) {
+	ids := joinNumbered(filter.MaxTerms-1, " or ", func(i int) string { return fmt.Sprintf(`value eq "m%d"`, i) })
+	removal := fmt.Sprintf(`{"op":"remove","path":%q}`, `members[type eq "User" and (`+ids+`)]`)
+	group := mustParseResource(t, schema.Group(), `{"displayName":"g"}`)
+	for _, operations := range []int{maxMemberTerms, maxMemberTerms + 1} {
+		body := patchBody(joinNumbered(operations, ",", func(int) string { return removal }))
+		_, err := Compile(schema.Group(), body, group, schema.Interop())
+		if _, isLimit := errors.AsType[*LimitError](err); isLimit != (operations > maxMemberTerms) || err != nil && !isLimit {
+			t.Errorf("%d operations: %v", operations, err)
+		}
+	}
+}
+
 // Folding an element allocates, so the allocations show how many elements the operations examine.
 func TestApply_examinesOnlyTheNamedElements(t *testing.T) {
 	const size = 300

@@ -21,12 +21,7 @@ func (e *resourceEditor) findMatches(v *valueList, n filter.Node) ([]int, error)
 	if err := e.budget.spendOnElements(len(candidates), split.Cost()); err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(candidates, func(i int) bool {
-		if isNamed[v.keys[i].folded] {
-			return !filter.MatchElement(n, v.list[i])
-		}
-		return !filter.MatchElement(split.Others, v.list[i])
-	}), nil
+	return slices.DeleteFunc(candidates, func(i int) bool { return !split.Matches(v.list[i], isNamed[v.keys[i].folded]) }), nil
 }
 
 // findListed returns the indexes of the elements that appear in the value of a remove operation.

@@ -24,10 +24,10 @@ type MembersChange struct {
 	Mode   MembersMode
 	Add    []schema.Member
 	Remove []string
-	// RemoveMatching is an optional filter on a member's value, type, display and $ref sub-attributes. In Delta mode,
-	// existing members that match the filter are also removed, unless they are listed in Add. The caller must resolve
-	// the filter to IDs, because this package does not know the group's members.
-	RemoveMatching filter.Node
+	// RemoveMatching holds each operation's filter on a member's value, type, display and $ref sub-attributes. In Delta mode,
+	// existing members that match one are also removed, unless they are listed in Add. The caller must resolve
+	// the filters to IDs, because this package does not know the group's members.
+	RemoveMatching filter.Or
 }
 
 // CanRemove reports whether the change removes members from a group that has them.
@@ -36,7 +36,7 @@ func (m *MembersChange) CanRemove() bool {
 }
 
 // maxMemberTerms limits the total number of comparisons in a document's member filters, because each comparison is
-// evaluated for every member of the group. Filters that select members only by ID do not count.
+// evaluated for every member of the group. `value eq` does not count, but a filter that has anything else counts at least once.
 const maxMemberTerms = 32
 
 // compileMembers compiles an operation on the members of a group. Members can be added and removed, but not modified in
@@ -83,6 +83,7 @@ func (c *compiler) readMembers(name string, value any) ([]schema.Member, error) 
 // compileMemberFilter compiles an operation on members[filter]. A filter that consists only of "eq" comparisons on IDs
 // is converted to a list of IDs.
 func (c *compiler) compileMemberFilter(s step) error {
+	terms := max(filter.SplitByValue(s.path.Filter).Cost(), 1) + len(s.members)
 	if s.verb == remove && s.hasValue { // a member must match both the filter and the value
 		s.path.Filter = filter.And{s.path.Filter, newMemberIDFilter(s.path.Attr, s.members)}
 	}
@@ -92,7 +93,7 @@ func (c *compiler) compileMemberFilter(s step) error {
 			"to add or replace members, the filter in %s must select members by ID", s.path)
 	}
 	if s.verb == remove && !byID {
-		if c.terms += filter.CountTerms(s.path.Filter); c.terms > maxMemberTerms {
+		if c.terms += terms; c.terms > maxMemberTerms {
 			return &LimitError{
 				Items: "comparisons in member filters (filters that select members by ID do not count)", Limit: maxMemberTerms,
 			}
@@ -129,7 +130,7 @@ type membersChangeBuilder struct {
 	touched  bool
 	order    []string
 	state    map[string]*pendingMember
-	matching filter.Node
+	matching filter.Or
 }
 
 // pendingMember is the state of one member after the steps applied so far.
@@ -174,21 +175,21 @@ func (c *membersChangeBuilder) setMembership(m schema.Member, present bool) {
 // sub-attributes given in the PATCH document are compared. The filter is also recorded, so that the caller can apply it
 // to the group's existing members.
 func (c *membersChangeBuilder) removeMatching(n filter.Node) {
-	for _, p := range c.state {
+	split := filter.SplitByValue(n)
+	isNamed := make(map[string]bool, len(split.Named))
+	for _, id := range split.Named {
+		isNamed[id] = true
+	}
+	for id, p := range c.state {
 		if p.object == nil {
 			p.object = memberToObject(p.member)
 		}
-		if p.present && filter.MatchElement(n, p.object) {
+		if p.present && split.Matches(p.object, isNamed[id]) {
 			p.present = false
 		}
 	}
-	if c.replaced {
-		return
-	}
-	if c.matching == nil {
-		c.matching = n
-	} else {
-		c.matching = filter.Or{c.matching, n}
+	if !c.replaced {
+		c.matching = append(c.matching, n)
 	}
 }
 
