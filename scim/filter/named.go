@@ -46,7 +46,8 @@ func (s *ValueSplit) withoutNamed(n Node) Node {
 		}
 		return And{}
 	case Compare:
-		if text, isText := n.Value.(string); isText && n.Op == Eq && n.Ref.Attr.Name == "value" && !n.ComparesTimes() {
+		isSingleValue := n.Ref.Attr.Name == "value" && !n.Ref.Attr.MultiValued // In a custom schema, it can be a list.
+		if text, isText := n.Value.(string); isText && n.Op == Eq && isSingleValue && !n.ComparesTimes() {
 			s.Named = append(s.Named, text)
 			return nil
 		}

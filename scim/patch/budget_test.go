@@ -126,6 +126,33 @@ func TestFind_matchesAFullPass(t *testing.T) {
 	}
 }
 
+func TestApply_findsElementsWhoseValueIsAList(t *testing.T) {
+	const urn = "urn:example:params:scim:schemas:extension:sites:2.0:User"
+	custom, err := schema.ParseExtension([]byte(`{"id":"` + urn + `","name":"Sites","attributes":[{"name":"sites","type":"complex",` +
+		`"multiValued":true,"subAttributes":[{"name":"value","multiValued":true}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rt := schema.User().With(schema.Extension{Schema: custom})
+	user := mustParseResource(t, rt, `{"userName":"u","`+urn+`":{"sites":[{"value":["a","b"]}]}}`)
+	change, err := Compile(rt, patchBody(`{"op":"remove","path":"`+urn+`:sites[value eq \"b\"]"}`), user, schema.Interop())
+	if err != nil || change.Attributes[urn] != nil {
+		t.Errorf("the result is %+v, %v", change, err)
+	}
+}
+
+// An element without a value is compared with the whole list.
+func TestApply_countsEachListedElementWithoutAValue(t *testing.T) {
+	const listed = 100
+	removal := `{"op":"remove","path":"phoneNumbers","value":[` +
+		joinNumbered(listed, ",", func(i int) string { return fmt.Sprintf(`{"type":"t%d"}`, i) }) + `]}`
+	body := patchBody(joinNumbered(MaxElementComparisons/(listed*schema.MaxValues)+1, ",", func(int) string { return removal }))
+	_, err := Compile(schema.User(), body, userWithPhones(t, schema.MaxValues), schema.Interop())
+	if _, isLimit := errors.AsType[*LimitError](err); !isLimit {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func BenchmarkApplyToLongList(b *testing.B) {
 	for _, comparison := range []string{"value eq", "display co"} {
 		for _, phones := range []int{100, 999} {

@@ -28,15 +28,16 @@ func (e *resourceEditor) findMatches(v *valueList, n filter.Node) ([]int, error)
 func (e *resourceEditor) findListed(v *valueList, value any) ([]int, error) {
 	given, _ := value.([]any)
 	isNamed := make(map[string]bool, len(given))
+	withoutValue := 0
 	for _, element := range given {
-		isNamed[v.keysOf(element).exact] = true
-	}
-	matchesAnyValue := isNamed[""]
-	if matchesAnyValue {
-		if err := e.budget.spendOnElements(len(v.list), 1); err != nil {
-			return nil, err
+		key := v.keysOf(element).exact
+		if isNamed[key] = true; key == "" {
+			withoutValue++
 		}
 	}
+	if err := e.budget.spendOnElements(len(v.list), withoutValue); err != nil {
+		return nil, err
+	}
 	isListed := newElementMatcher(v.attr, value)
-	return v.indexesWhere(func(i int) bool { return (matchesAnyValue || isNamed[v.keys[i].exact]) && isListed(v.list[i]) }), nil
+	return v.indexesWhere(func(i int) bool { return (withoutValue > 0 || isNamed[v.keys[i].exact]) && isListed(v.list[i]) }), nil
 }
