@@ -2,6 +2,7 @@ package console
 
 import (
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -181,11 +182,13 @@ func loadLastSyncFailure(req *Request, _ *setupFlow) (any, error) {
 	if !api.Do.ListSyncLog.Allows(req.Caller) {
 		return "", nil
 	}
-	log, err := runOp(req, api.Do.ListSyncLog, api.SyncQuery{Paging: api.Paging{PageSize: 1}})
-	if err != nil || len(log.Rows) == 0 || log.Rows[0].Outcome != "failed" {
+	// Each node counts throttled requests in a later entry, which says nothing about the result of the others.
+	log, err := runOp(req, api.Do.ListSyncLog, api.SyncQuery{Paging: api.Paging{PageSize: 20}})
+	i := slices.IndexFunc(log.Rows, func(row api.SyncRow) bool { return row.Status != http.StatusTooManyRequests })
+	if err != nil || i < 0 || log.Rows[i].Outcome != "failed" {
 		return "", err
 	}
-	return ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "", log.Rows[0].Detail).Message())), nil
+	return ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "", log.Rows[i].Detail).Message())), nil
 }
 
 // setupGroups is the data for the step that maps groups. It has only the first groups; the group mappings page has all.

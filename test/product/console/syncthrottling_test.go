@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/test/product/regiontest"
 )
 
@@ -54,4 +56,12 @@ func TestThrottledSync_isVisibleAndNeitherFailsNorSucceeds(t *testing.T) {
 
 	env.Ledger.Advance(25 * time.Hour)
 	regiontest.WantTexts(t, read("/health"), "!sync_throttling")
+}
+
+func TestSetup_showsTheLastFailureAfterThrottling(t *testing.T) {
+	t.Parallel()
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	newSCIMSender(f, "Okta").send(http.StatusBadRequest, "POST", "/Users", `{}`)
+	f.Propose(&command.AppendSyncLog{Rows: []directory.SyncRow{directory.NewThrottlingRow(0, 1)}})
+	regiontest.WantMainText(t, f.OpenPage("/setup/first-user"), "The last request failed:")
 }
