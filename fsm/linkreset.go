@@ -15,21 +15,21 @@ func resetLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (command.
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "connection %q not found", d.Connection)
 	}
 	changed := false
-	reset := func(user *directory.User, issuer string, isSelected func(*directory.Link) bool) {
-		isAtConnection := func(l *directory.Link) bool { return l.Connection == connection.ID && isSelected(l) }
+	reset := func(user *directory.User, issuer string, kept *directory.Link) {
+		isAtConnection := func(l *directory.Link) bool { return l.Connection == connection.ID && l != kept }
 		isAtIssuer := func(l *directory.Link) bool { return l.Issuer == issuer }
 		// The link of a deactivated user is what keeps that person out.
 		changed = user.Active && tx.unlink(o, user, isAtConnection, isAtIssuer) || changed
 	}
 	if d.Batch == nil {
 		for _, user := range slices.Collect(o.AllUsers()) {
-			reset(user, connection.Issuer, anyLink)
+			reset(user, connection.Issuer, nil)
 		}
 	} else {
 		tx.firstBatchAt = d.Batch.FirstAt
 		for _, listed := range d.Batch.Users {
 			if user, ok := o.User(listed.ID); ok {
-				reset(user, d.Issuer, listed.Selects)
+				reset(user, d.Issuer, findKeptLink(o, connection.ID, listed))
 			}
 		}
 	}
@@ -40,6 +40,16 @@ func resetLinks(tx *txn, o *state.Organization, d *command.DeleteLink) (command.
 		tx.audit("link.deleted", string(connection.ID), "all active users")
 	}
 	return tx.resultForChange(tx.now), nil
+}
+
+// findKeptLink returns the link that a user has got since the reset began, or nil. A link that continues a retired one is not kept,
+// because the reset contradicts that one.
+func findKeptLink(o *state.Organization, connection directory.ConnectionID, listed command.LinkedUser) *directory.Link {
+	link, ok := o.LinkOf(listed.ID, connection)
+	if !ok || link.Created == listed.LinkCreated || link.Evidence == directory.EvidenceRetiredLink {
+		return nil
+	}
+	return link
 }
 
 // joinStepsOfEarlierBatches adds users to the steps in which earlier batches have recorded the same loss, and returns the other

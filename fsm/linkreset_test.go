@@ -123,3 +123,22 @@ func TestResetLinks_contradictsLinksThatAChangedConnectionHasRetiredMeanwhile(t 
 		t.Errorf("the retired links are %+v", retired)
 	}
 }
+
+func TestResetLinks_endsGoogleBindingThatRestsOnRetiredLink(t *testing.T) {
+	for name, batch := range map[string]*command.LinkBatch{"one command": nil, "batch": {Users: []command.LinkedUser{{ID: userID(0)}}}} {
+		l := newLedgerWithBinding(t)
+		l.mustApply("acme", &command.PutConnection{
+			ID: "google", Issuer: directory.GoogleIssuer, ClientID: "client", ClientSecret: []byte("sealed"), Enabled: true,
+			ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
+		})
+		l.mustApply("acme", &command.PutLink{Connection: "google", Subject: "1001", User: userID(0)})
+		connection, _ := l.organization("acme").Connection("google")
+		put := command.NewPutConnection(connection)
+		put.ClientID = "another client" // The link is retired.
+		l.mustApply("acme", put)
+		l.mustApply("acme", &command.DeleteLink{All: true, Connection: "google", Issuer: directory.GoogleIssuer, Batch: batch})
+		if binding, ok := l.organization("acme").GoogleBindingOf(userID(0)); ok {
+			t.Errorf("%s: the user is still bound to the account %s", name, binding.Account)
+		}
+	}
+}

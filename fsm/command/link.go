@@ -42,12 +42,6 @@ type LinkedUser struct {
 	LinkCreated directory.Time // tells that link from a later one; 0 if the user had only retired links
 }
 
-// Selects reports whether the reset ends the user's current link. It keeps a later link, unless that continues a retired one, which
-// the reset declares to be worthless.
-func (u LinkedUser) Selects(link *directory.Link) bool {
-	return link.Created == u.LinkCreated || link.Evidence == directory.EvidenceRetiredLink
-}
-
 func (*DeleteLink) Kind() Kind { return KindDeleteLink }
 func (d *DeleteLink) fields(f wire.Fields) {
 	wire.Text(f, &d.Connection)
