@@ -70,6 +70,8 @@ func listLinkedUsers(o *state.Organization, connection *directory.Connection, no
 func (s *Service) resetLinksInBatches(
 	ctx context.Context, call api.Call, connection *directory.Connection, users []command.LinkedUser,
 ) error {
+	// A reset must not stop halfway because its request has timed out. Each write has its own timeout.
+	ctx = context.WithoutCancel(ctx)
 	for firstAt := directory.Time(0); ; {
 		reset := nextLinkBatch(connection, users, firstAt)
 		result, err := s.Propose(ctx, call, reset)

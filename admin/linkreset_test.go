@@ -1,11 +1,13 @@
 package admin_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	"domicile/admin"
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -103,6 +105,45 @@ func TestResetLinks_canBeRepeatedAfterFailure(t *testing.T) {
 	if done := apitest.Run(t, m, api.Do.ResetLinks, m.call(), api.LinkReset{}); done.Users != left || len(m.subjects()) > 0 {
 		t.Errorf("%d of %d users were unlinked, and %d links are left", done.Users, left, len(m.subjects()))
 	}
+}
+
+// punctualProposer refuses the writes of a request that has ended.
+type punctualProposer struct{ command.Proposer }
+
+func (p punctualProposer) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+	if err := ctx.Err(); err != nil {
+		return command.Result{}, err
+	}
+	return p.Proposer.Propose(ctx, c)
+}
+
+func TestResetLinks_outlastsItsRequest(t *testing.T) {
+	m := newManyLinks(t, levels.Max)
+	deps := apitest.NewDeps(t, m.Harness)
+	deps.Proposer = punctualProposer{deps.Proposer}
+	service, err := admin.New(deps)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	m.afterFirst = func() error { cancel(); return nil }
+	if _, err := api.Run(ctx, service, api.Do.ResetLinks, m.call(), api.LinkReset{}); err != nil || len(m.subjects()) > 0 {
+		t.Errorf("%d links are left, and the error is %v", len(m.subjects()), err)
+	}
+}
+
+func TestResetLinks_beginsWithOwners(t *testing.T) {
+	m := newManyLinks(t, levels.Max)
+	owner := linkedUserID(linkedUsers - 1)
+	m.Ledger.MustApply(m.connection.Organization, &command.ChangeGrants{Put: []command.Grant{{User: owner, Role: directory.RoleOwner}}})
+	m.afterFirst = func() error {
+		if _, isLinked := m.organization().LinkOf(owner, m.connection.ID); isLinked {
+			t.Error("the owner is not in the first batch")
+		}
+		return nil
+	}
+	apitest.Run(t, m, api.Do.ResetLinks, m.call(), api.LinkReset{})
 }
 
 func TestResetLinks_isOneCommandDuringUpgrade(t *testing.T) {
