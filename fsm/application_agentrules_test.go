@@ -13,6 +13,7 @@ func TestPutApplication_skipsGrantsOnlyIfNoneWouldChange(t *testing.T) {
 	for name, change := range map[string]func(*directory.ApplicationFields){
 		"name":          func(f *directory.ApplicationFields) { f.Name = "Renamed" },
 		"agent grants":  func(f *directory.ApplicationFields) { f.AgentGrants = false },
+		"assertions":    func(f *directory.ApplicationFields) { f.IdentityAssertions = true },
 		"idle timeout":  func(f *directory.ApplicationFields) { f.AgentIdleSeconds = 3600 },
 		"lifetime":      func(f *directory.ApplicationFields) { f.AgentIdleSeconds, f.AgentLifetimeSeconds = 0, 3600 },
 		"organizations": func(f *directory.ApplicationFields) { f.Organizations = []string{"other"} },

@@ -184,6 +184,9 @@ func (tw randomTwins) randomRecordChange() command.Payload {
 	if gen.IntN(4) == 0 {
 		f.Domains = [][]string{nil, {"acme.example"}}[gen.IntN(2)]
 	}
+	if gen.IntN(4) == 0 { // The root user's address is never a verified derived address.
+		f.RootEmail = testUserFields(gen.IntN(30), true).UserName
+	}
 	return &command.UpdateOrganization{OrganizationFields: f}
 }
 
