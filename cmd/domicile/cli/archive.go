@@ -65,7 +65,11 @@ func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOr
 	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
 	// A destination may also hold outdated parts. A part that is left out of the list is merely downloaded again.
 	order.Have = order.Have[:min(len(order.Have), api.MaxOmittedParts)]
-	return c.openStreamWithRequest(ctx, http.MethodPost, path, order)
+	body, err := c.openStreamWithRequest(ctx, http.MethodPost, path, order)
+	if err != nil {
+		return nil, err
+	}
+	return streamedResponse{body}, nil
 }
 
 // uploadArchive uploads an archive, skipping the parts that the cluster already has. It returns the archive's index.

@@ -4,16 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 )
 
-// resumableCommands lists the long commands that can be run again to complete an interrupted run.
-var resumableCommands = []string{"import", "link reset", "member scale", "move import", "org delete", "org move", "org restore"}
+// resumableCommands has the long commands that can be run again to complete an interrupted run, each with what the user must know
+// about the second run.
+var resumableCommands = map[string]string{
+	"import": "", "member scale": "", "move import": "", "org move": "", "org restore": "",
+	"link reset": ". That also unlinks and signs out the users who have signed in again by then",
+	"org delete": ". If the organization is not found then, it has been deleted",
+}
 
 // advisedError marks an error whose message already says what to do next.
 type advisedError struct{ error }
@@ -24,10 +29,11 @@ func (e advisedError) Unwrap() error { return e.error }
 func adviseRunningAgain(cmd *cobra.Command, err error) error {
 	_, name, _ := strings.Cut(cmd.CommandPath(), " ")
 	_, isAdvised := errors.AsType[advisedError](err)
-	if isAdvised || !isInterruption(err) || !slices.Contains(resumableCommands, name) {
+	remark, isResumable := resumableCommands[name]
+	if isAdvised || !isResumable || !isInterruption(err) {
 		return err
 	}
-	return fmt.Errorf("%w\nThe command did not finish. Once the region responds, run it again to continue", err)
+	return fmt.Errorf("%w\nThe command may not have finished. Once the problem is solved, run it again to continue%s", err, remark)
 }
 
 // isInterruption reports whether a request ended without the region accepting or rejecting it.
@@ -39,4 +45,16 @@ func isInterruption(err error) bool {
 		status = other.code
 	}
 	return isUnanswered || isCutOff || status >= http.StatusInternalServerError || errors.Is(err, context.Canceled)
+}
+
+// streamedResponse is the body of a download. It marks read errors, which would otherwise look like those of a truncated file.
+type streamedResponse struct{ io.ReadCloser }
+
+// Read implements io.Reader.
+func (s streamedResponse) Read(p []byte) (int, error) {
+	n, err := s.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = unreadResponseError{err}
+	}
+	return n, err
 }

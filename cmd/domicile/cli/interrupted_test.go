@@ -53,10 +53,47 @@ func TestOrgRestore_saysToRunItAgainIfItsNodeDies(t *testing.T) {
 	}
 }
 
+func TestOrgMove_saysToRunItAgainIfTheDownloadIsCutOff(t *testing.T) {
+	t.Parallel()
+	one, two := newShell(t), newOtherCluster(t, 0)
+	one.run("org", "create", "acme")
+	move := []string{"org", "move", "acme", "--to-url", two.url, "--to-token-file", two.tokenFile}
+	one.assertError(1, "Ask an owner to give consent", move...)
+	one.consentToMove("us")
+	dying := one.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
+		isDownload := strings.HasSuffix(r.URL.Path, "/archive")
+		if isDownload {
+			w.Header().Set("Content-Length", "100")
+			_, _ = io.WriteString(w, "{")
+		}
+		return isDownload
+	})
+	if err := one.runAgainstURL(t.Context(), dying, move...); err == nil || !strings.Contains(err.Error(), adviceToRunAgain) {
+		t.Errorf("got %v", err)
+	}
+	one.run(move...)
+}
+
+func TestInterruptedCommand_saysWhatTheSecondRunDoes(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	down := s.startProxy(func(w http.ResponseWriter, _ *http.Request) bool {
+		w.WriteHeader(http.StatusBadGateway)
+		return true
+	})
+	for command, want := range map[string]string{
+		"link reset acme entra --yes": "users who have signed in again", "org delete acme --yes": "it has been deleted",
+	} {
+		if err := s.runAgainstURL(t.Context(), down, strings.Fields(command)...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v", command, err)
+		}
+	}
+}
+
 func TestResumableCommands_exist(t *testing.T) {
 	t.Parallel()
 	root := New("test")
-	for _, name := range resumableCommands {
+	for name := range resumableCommands {
 		if cmd, _, err := root.Find(strings.Fields(name)); err != nil || cmd.CommandPath() != "domicile "+name {
 			t.Errorf("there is no command %q", name)
 		}
