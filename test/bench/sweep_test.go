@@ -114,7 +114,8 @@ func TestSweep_printsWorstGrowthFirstAndCountsWhatMayNotGrow(t *testing.T) {
 		1.1 9.00 10.00 – – – 0; 0 GET /flat
 		not measured: GET /gone: status 404
 		not measured: GET /lonely: only one region offers it
-		1 of 5 measured requests cost over 3 times as much and more than 5 ms, apart from 1 that may stay linear; wanted none, MISSED
+		1 of 5 measured requests cost over 3 times as much and more than 5 ms, apart from 1 that may stay linear; wanted none, MISSED;
+		1 more failed only in the large region
 		beside: 0 of 1 measured requests cost over 3 times as much and more than 5 ms, apart from 0 that may stay linear; wanted none, met`
 	if !slices.Equal(strings.Fields(report.String()), strings.Fields(want)) {
 		t.Errorf("the report is:\n%s", &report)

@@ -81,6 +81,12 @@ func (r sweepResults) couldCount(request sweepRequest) bool {
 	return g.factor() > maxGrowth/margin && g.large > negligibleMillis && findReasonToGrow(request.name) == ""
 }
 
+// failsOnlyWhenLarge reports whether a request may have grown so much that it cannot be measured, for example because it times out.
+func (r sweepResults) failsOnlyWhenLarge(name string) bool {
+	small, large := r.small[name], r.large[name]
+	return small != nil && large != nil && small.problem == "" && large.problem != ""
+}
+
 // names returns the names of the requests that either region offers.
 func (r sweepResults) names() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(r.small)), maps.Keys(r.large)))))
@@ -134,11 +140,14 @@ func formatSweepRow(name string, releases []sweepResults) string {
 
 func (r sweepResults) printVerdict(w io.Writer, label string) {
 	fmt.Fprintln(w)
-	var measured, allowed, growing int
+	var measured, allowed, growing, failing int
 	for _, name := range r.names() {
 		g := r.growthOf(name)
 		if g.problem != "" {
 			fmt.Fprintf(w, "%snot measured: %s: %s\n", label, name, g.problem)
+			if r.failsOnlyWhenLarge(name) {
+				failing++
+			}
 			continue
 		}
 		if measured++; g.isOverLimit() && findReasonToGrow(name) != "" {
@@ -148,7 +157,9 @@ func (r sweepResults) printVerdict(w io.Writer, label string) {
 		}
 	}
 	verdict := "met"
-	if growing > 0 {
+	if failing > 0 {
+		verdict = fmt.Sprintf("MISSED; %d more failed only in the large region", failing)
+	} else if growing > 0 {
 		verdict = "MISSED"
 	}
 	fmt.Fprintf(w, "%s%d of %d measured requests cost over %d times as much and more than %d ms, apart from %d that may stay linear; "+
