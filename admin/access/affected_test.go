@@ -149,3 +149,28 @@ func TestPutGroupMappings_allocatesNoMoreForUnaffectedUsers(t *testing.T) {
 		t.Errorf("%.0f allocations with 50 users, and %.0f with 500", small, large)
 	}
 }
+
+func TestFindAffectedUsers_prefersFullPassToListOfMostUsers(t *testing.T) {
+	const users = 1200
+	l := fsmtest.New(t, state.Identity{Region: "eu", Cluster: "cluster-1"}, levels.Max)
+	l.MustApply(acme, &command.CreateOrganization{})
+	var ids []directory.ResourceID
+	l.MustApplyMany(acme, users, func(i int) command.Payload {
+		ids = append(ids, benchUserID(i))
+		return &command.CreateUser{ID: ids[i], Source: directory.SourceSCIM, UserFields: newUserFields(string(ids[i]), true)}
+	})
+	for i, members := range [][]directory.ResourceID{ids[:500], ids[500:1000], ids[1000:]} {
+		name := fmt.Sprint("group ", i)
+		l.MustApply(acme, &command.CreateGroup{
+			ID: groupID(i), Source: directory.SourceSCIM, Members: members, GroupFields: command.GroupFields{DisplayName: name, DisplayNameKey: name},
+		})
+	}
+	before, _ := l.FSM.View().Organization(acme)
+	after := dryRunAll(l.FSM.View(), &command.PutAccess{Settings: directory.AccessSettings{Mode: directory.AccessManual}})
+	if numbers, isLimited := after.FindAffectedUsers(before); isLimited {
+		t.Errorf("%d of %d users were listed", len(numbers), users)
+	}
+	if d := access.Compare(before, after, access.CompareOptions{}); d.Lose != users {
+		t.Errorf("%d of %d users lose their team", d.Lose, users)
+	}
+}

@@ -27,6 +27,21 @@ func (o *Organization) appendMembers(numbers []directory.Number, group *director
 	return slices.AppendSeq(append(numbers, o.CollectMembers(group.Number)...), o.RestoredMembers(group.Number, 0))
 }
 
+// minFullPass is the number of listed users below which selecting them is always cheap.
+const minFullPass = 1000
+
+// appendMembersIfFew is like appendMembers for several groups. It returns false once the list is so long that visiting everybody
+// costs less than sorting it.
+func (o *Organization) appendMembersIfFew(numbers []directory.Number, groups []*directory.Group) ([]directory.Number, bool) {
+	limit := max(minFullPass, o.users.Len()/2)
+	for _, group := range groups {
+		if numbers = o.appendMembers(numbers, group); len(numbers) >= limit {
+			break
+		}
+	}
+	return numbers, len(numbers) < limit
+}
+
 // findRemappedGroups returns the groups that other mappings treat differently than the active ones.
 func (o *Organization) findRemappedGroups(other *directory.Rules) (groups []*directory.Group) {
 	if other == o.access.rules {
@@ -41,34 +56,29 @@ func (o *Organization) findRemappedGroups(other *directory.Rules) (groups []*dir
 }
 
 // FindAffectedUsers returns the users whose roles or teams may differ from those in another published version of the organization,
-// including the added and removed users. It returns false if that may be everybody.
+// including the added and removed users. It returns false if the caller should visit everybody instead.
 func (o *Organization) FindAffectedUsers(old *Organization) ([]directory.Number, bool) {
 	if !o.access.rules.HasSameDefaults(old.access.rules) {
 		return nil, false
 	}
-	numbers := o.DiffAccess(old, old.access.rules).Users
-	for _, group := range o.findRemappedGroups(old.access.rules) {
-		numbers = o.appendMembers(numbers, group)
-	}
-	return numbers, true
+	return o.appendMembersIfFew(o.DiffAccess(old, old.access.rules).Users, o.findRemappedGroups(old.access.rules))
 }
 
 // saveAffectedForFeed saves the users and teams that new mappings, and the moves of teams that follow them, can change.
 func (o *Organization) saveAffectedForFeed(next *directory.Rules, moves []directory.TeamMove) {
-	if !o.access.rules.HasSameDefaults(next) {
-		o.saveAllUsersAndTeamsForFeed()
-		return
-	}
 	groups := o.findRemappedGroups(next)
 	for _, move := range moves {
 		from, _ := o.Group(move.From)
 		to, _ := o.Group(move.To)
 		groups = append(groups, from, to)
 	}
-	var numbers []directory.Number
+	numbers, areFew := o.appendMembersIfFew(nil, groups)
+	if !areFew || !o.access.rules.HasSameDefaults(next) {
+		o.saveAllUsersAndTeamsForFeed()
+		return
+	}
 	for _, group := range groups {
 		o.saveTeamForFeed(group.Team)
-		numbers = o.appendMembers(numbers, group)
 	}
 	// The ledger drops the redundant restored grants of every saved user, so the result must not depend on who is saved.
 	if o.HasRestoredGrants() {
