@@ -165,3 +165,18 @@ func TestPutAccess_dropsRedundantRestoredGrantOfUnaffectedUser(t *testing.T) {
 		t.Errorf("the result is %+v, and the grant remains: %t", result, after.HasRestoredGrants())
 	}
 }
+
+func TestOwners_includeRestoredMemberOfDeletedGroup(t *testing.T) {
+	l := newLedgerAt(t, levels.Max)
+	l.mustApply("acme", newGroupCommand("owners", userID(0)))
+	put := l.switchModeCommand(directory.AccessAuto, false)
+	put.Settings.OwnerByGroup = true
+	put.Settings.Auto.Roles = []directory.GroupRole{{Group: "owners", Role: directory.RoleOwner}}
+	l.mustApply("acme", put)
+	l.applyAsProvider(&command.DeleteGroup{ID: "owners"})
+	loss, _ := newestLoss(l.organization("acme"))
+	l.mustApply("acme", &command.RestoreLoss{Loss: loss.Seq, Users: []directory.ResourceID{userID(0)}})
+	if owners := slices.Collect(l.organization("acme").Owners(l.now)); !slices.Contains(owners, l.storedUser(userID(0))) {
+		t.Errorf("the restored owner is not among %+v", owners)
+	}
+}
