@@ -85,13 +85,10 @@ func (q question) onlyCandidate(o *state.Organization) *directory.User {
 }
 
 // listQuestions returns the open questions, oldest first. With a user's ID, it returns only those that have the user as a candidate.
-func (s *Service) listQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
-	if only == "" {
-		all = collections.Map(s.openHolds.list(view, o), newHoldQuestion)
-	} else {
-		all = selectOpenHolds(view, o, func(hold *directory.Hold) bool { return slices.Contains(hold.Candidates, only) })
-	}
-	return sortQuestions(append(all, selectUserQuestions(o, func(user *directory.User) bool { return only == "" || user.ID == only })...))
+func listQuestions(view *state.View, o *state.Organization, only directory.ResourceID) []question {
+	return sortQuestions(slices.Concat(
+		selectOpenHolds(view, o, func(hold *directory.Hold) bool { return only == "" || slices.Contains(hold.Candidates, only) }),
+		selectUserQuestions(o, func(user *directory.User) bool { return only == "" || user.ID == only })))
 }
 
 // selectOpenHolds tests each hold before it runs the rules, which take much longer.
@@ -162,7 +159,7 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	if err != nil {
 		return api.Holds{}, err
 	}
-	list := s.listQuestions
+	list := listQuestions
 	if in.Cause == directory.HoldTwin.String() {
 		list = listTwinQuestions
 	}

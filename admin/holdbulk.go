@@ -61,7 +61,7 @@ func (s *Service) resolveHolds(ctx context.Context, call api.Call, in api.HoldsA
 func (s *Service) planBulkAnswers(
 	view *state.View, o *state.Organization, call api.Call, cause string, version uint64,
 ) (answers []bulkAnswer) {
-	all := s.listQuestions(view, o, "")
+	all := listQuestions(view, o, "")
 	claims := make(map[directory.ResourceID]int)
 	for _, q := range all {
 		for _, user := range q.candidates(o) {

@@ -80,7 +80,6 @@ type Service struct {
 	formSecrets *seal.Box  // seals secrets entered in forms
 	cookies     *seal.Box  // seals the session cookies for console links and setup links
 	backupMu    sync.Mutex // held while a backup is being written
-	openHolds   openHoldCache
 
 	operations map[string]api.Handler // keyed by operation ID
 }

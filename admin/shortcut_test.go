@@ -151,7 +151,7 @@ func TestListHolds_agreesWithRulesAfterEachChange(t *testing.T) {
 			default:
 				changed.holdSignIn(changed.users[user])
 			}
-			closed += other.checkHolds() + r.checkHolds() + r.checkHolds()
+			closed += other.checkHolds() + r.checkHolds()
 		}
 		if closed == 0 {
 			r.t.Error("no stored hold was settled by a change")
@@ -191,7 +191,7 @@ func (r *randomOrganization) checkHolds() (closed int) {
 	return closed
 }
 
-func TestHolds_areNotDecidedForOtherReferencesOrTwiceInOneView(t *testing.T) {
+func TestGetHold_decidesNoHoldWithAnotherReference(t *testing.T) {
 	r := newRandomOrganization(t, newHarness(t), 1, 100)
 	for range 300 {
 		r.holdSignIn(r.pickUser())
@@ -202,13 +202,9 @@ func TestHolds_areNotDecidedForOtherReferencesOrTwiceInOneView(t *testing.T) {
 			match.IsOpen(view, o, hold)
 		}
 	})
-	for name, read := range map[string]func(){
-		"an unknown reference": func() { apitest.WantRejected(t, r, api.Do.GetHold, r.call("Anderson"), directory.KindNotFound, "") },
-		"a second list":        func() { apitest.Run(t, r, api.Do.ListHolds, r.call(), api.HoldQuery{Paging: api.Paging{PageSize: 1}}) },
-	} {
-		if got := testing.AllocsPerRun(1, read); got > decideAll/2 {
-			t.Errorf("%s takes %.0f allocations, and deciding all holds takes %.0f", name, got, decideAll)
-		}
+	got := testing.AllocsPerRun(1, func() { apitest.WantRejected(t, r, api.Do.GetHold, r.call("Anderson"), directory.KindNotFound, "") })
+	if got > decideAll/2 {
+		t.Errorf("an unknown reference takes %.0f allocations, and deciding all holds takes %.0f", got, decideAll)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"domicile/fsm/directory"
@@ -209,23 +210,26 @@ const (
 )
 
 func showHolds(req *Request) (any, error) {
-	req = req.withSharedView() // The lists of one view decide each hold only once.
+	req = req.withSharedView()
 	selected := req.Query.Get("cause")
-	summary, err := runOpWithForm(req, api.Do.ListHolds, url.Values{"cause": {selected}, "page_size": {"1"}})
+	query := url.Values{"cause": {selected}, "page_size": {strconv.Itoa(holdsPerPage)}}
+	if selected != "" {
+		query.Set("page_token", req.Query.Get("page_token"))
+	}
+	summary, err := runOpWithForm(req, api.Do.ListHolds, query)
 	if err != nil {
 		return nil, err
 	}
 	data := &holdList{IsFiltered: selected != "", Full: summary.Full, MayAnswer: api.Do.ResolveHolds.Allows(req.Caller)}
 	for _, count := range summary.Count {
-		query := api.HoldQuery{Cause: count.Cause, Paging: api.Paging{PageSize: holdsPerPage}}
-		if count.Cause == selected {
-			query.PageToken = req.Query.Get("page_token")
-		} else if data.IsFiltered {
+		if data.IsFiltered && count.Cause != selected {
 			continue
 		}
-		page, err := runOp(req, api.Do.ListHolds, query)
-		if err != nil {
-			return nil, err
+		page := summary // Each list runs the rules for all holds, so the first is reused if it has only this cause.
+		if !data.IsFiltered && len(summary.Count) > 1 {
+			if page, err = runOp(req, api.Do.ListHolds, api.HoldQuery{Cause: count.Cause, Paging: api.Paging{PageSize: holdsPerPage}}); err != nil {
+				return nil, err
+			}
 		}
 		group := holdGroup{HoldsByCause: count, Why: holdCauses[count.Cause], Rows: collections.Map(page.Holds, req.newHoldView)}
 		if page.NextPageToken != "" {
