@@ -10,18 +10,17 @@ import (
 	"domicile/internal/api"
 )
 
-// Page sizes for paginated lists.
-const (
-	defaultPageSize = 50
-	maxPageSize     = 200
-)
+const defaultPageSize = 50
+
+// MaxPageSize is the largest page that a caller may ask for.
+const MaxPageSize = 200
 
 // Parse returns the requested page size and the position of the last row on the previous page. The position is empty
 // for the first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
-	if p.PageSize < 0 || p.PageSize > maxPageSize {
+	if p.PageSize < 0 || p.PageSize > MaxPageSize {
 		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be between 1 and %d", "page_size",
-			maxPageSize)
+			MaxPageSize)
 	}
 	position, err := base64.RawURLEncoding.Strict().DecodeString(p.PageToken)
 	if err != nil {
