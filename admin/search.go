@@ -64,6 +64,12 @@ func (m *userMatcher) matchPartially() (userTest, []state.LogKey) {
 	}, keys
 }
 
+// identifiesUser reports whether the query is a user's ID or email address. Unlike a name, neither is meant as a part of another.
+func (m *userMatcher) identifiesUser() bool {
+	isAddress := strings.Contains(m.key, "@") && collections.Count(m.o.UsersWithAddress(m.key)) > 0
+	return isAddress || m.o.UserIncludingDeleted(directory.ResourceID(m.query)) != nil
+}
+
 func (m *userMatcher) hasName(user *directory.User) bool {
 	return user.UserNameKey == m.key || m.isKey(user.DisplayName) || slices.Contains(user.Emails, m.key)
 }
@@ -116,14 +122,17 @@ type rowFilter[T any] struct {
 // A userTest reports whether a user ID, or one of the names that a row has for that user, matches a query.
 type userTest func(id directory.ResourceID, names ...string) bool
 
-// newUserRowFilter returns a filter for the rows that refer to one user. If the query exactly matches an ID, name or email
-// address in any row of the log, only exact matches count. Otherwise, partial matches on names count too.
+// newUserRowFilter returns a filter for the rows that refer to one user. If the query is a user's ID or address, or exactly matches
+// a name in any row of the log, only exact matches count. Otherwise, partial matches on names count too.
 func newUserRowFilter[T any](
 	o *state.Organization, query string, find func(state.LogQuery) iter.Seq[T], refersTo func(T, userTest) bool,
 ) rowFilter[T] {
 	m := newUserMatcher(o, query)
 	isExact, keys := m.matchExactly()
 	exact := func(row T) bool { return refersTo(row, isExact) }
+	if m.identifiesUser() {
+		return rowFilter[T]{keys, exact}
+	}
 	for range collections.Filter(find(state.LogQuery{Keys: keys}), exact) {
 		return rowFilter[T]{keys, exact}
 	}

@@ -92,7 +92,10 @@ func TestListSignIns_findsUserLikeFullPass(t *testing.T) {
 				u := userOf(row)
 				return row.User == query || u.UserNameKey == key || directory.Fold(u.DisplayName) == key || slices.Contains(u.Emails, key)
 			}
-			if query == "" || !slices.ContainsFunc(all, matches) {
+			hasAddress := func(u *directory.User) bool { return slices.Contains(u.Emails, key) }
+			identifiesUser := r.stored().UserIncludingDeleted(directory.ResourceID(query)) != nil ||
+				slices.ContainsFunc(slices.Collect(r.stored().AllUsers()), hasAddress)
+			if query == "" || !identifiesUser && !slices.ContainsFunc(all, matches) {
 				matches = func(row api.SignInRow) bool {
 					u := userOf(row)
 					return directory.ContainsWords(key, append([]string{u.UserNameKey, directory.Fold(u.DisplayName)}, u.Emails...)...)
@@ -101,6 +104,22 @@ func TestListSignIns_findsUserLikeFullPass(t *testing.T) {
 			wantSameRows(r.t, query, list(query), all, matches, func(row api.SignInRow) string { return row.ID })
 		}
 	})
+}
+
+func TestListSignIns_showsNobodyElseForTheAddressOfAUserWithoutEntries(t *testing.T) {
+	r := newRandomOrganization(t, newHarness(t), 1, 0)
+	for _, name := range []string{"ann", "joann"} {
+		address := name + "@acme1.example"
+		r.Ledger.MustApply(r.id, &command.CreateUser{ID: directory.ResourceID("id-" + name), Source: directory.SourceSCIM, UserFields: command.UserFields{
+			Active: true, UserName: address, UserNameKey: address, Emails: []string{address}, Attributes: "{}",
+		}})
+	}
+	r.SignIn(t, r.connection, "id-joann", "joann")
+	for query, want := range map[string]int{"Ann@acme1.example": 0, "id-ann": 0, "joann@acme1.example": 1, "ann@acme1": 1, "oann@acme1.example": 1} {
+		if got := apitest.Run(t, r, api.Do.ListSignIns, r.call(), api.SignInQuery{User: query}); len(got.Rows) != want {
+			t.Errorf("%s finds %d entries, want %d", query, len(got.Rows), want)
+		}
+	}
 }
 
 func TestListAuditLog_searchesLikeFullPass(t *testing.T) {
