@@ -15,7 +15,7 @@ import (
 func newReferenceFilter(o *state.Organization, typed string) rowFilter[*directory.SignIn] {
 	reference := normalizeReference(typed)
 	logged := map[string]bool{strings.ToUpper(typed): true, reference: true}
-	if len(reference) == match.ReferenceLength && !hasRefusal(o, reference) {
+	if !hasRefusal(o, reference) {
 		for row := range findHeldSignIns(o, reference, 0) {
 			logged[row.Reference] = true
 		}
@@ -32,9 +32,12 @@ func newReferenceFilter(o *state.Organization, typed string) rowFilter[*director
 // reference, because it is needed to give an account an owner's access. So it is calculated again for each held sign-in among the
 // refusals, of which there are at most directory.MaxRefusals.
 func findHeldSignIns(o *state.Organization, reference string, since directory.Time) iter.Seq[*directory.SignIn] {
-	isWanted := func(shown string) bool { return normalizeReference(shown) == reference }
+	if len(reference) != match.ReferenceLength {
+		return slices.Values([]*directory.SignIn(nil))
+	}
+	shown := match.FormatReference(reference)
 	return collections.Filter(o.FindSignIns(state.Refused, state.LogQuery{Since: since}), func(row *directory.SignIn) bool {
-		return row.Rule == directory.RuleHeld && row.Details != nil && slices.ContainsFunc(listHoldReferences(o, row), isWanted)
+		return row.Rule == directory.RuleHeld && row.Details != nil && slices.Contains(listHoldReferences(o, row), shown)
 	})
 }
 
@@ -49,9 +52,12 @@ func listHoldReferences(o *state.Organization, row *directory.SignIn) []string {
 	if user == nil {
 		return references
 	}
+	references = append(references, match.UserReference(user))
 	// The answer "different person" moves the external ID to a new user, who has the account's address.
-	for _, holder := range slices.AppendSeq([]*directory.User{user}, o.UsersByEmail(account.Email)) {
-		references = append(references, match.UserReference(&directory.User{ID: user.ID, ExternalID: holder.ExternalID}))
+	for holder := range o.UsersByEmail(account.Email) {
+		if holder != user {
+			references = append(references, match.UserReference(&directory.User{ID: user.ID, ExternalID: holder.ExternalID}))
+		}
 	}
 	return references
 }

@@ -126,7 +126,7 @@ func (h Handover) HasRoomFor(group directory.Number) bool {
 
 // concerns reports whether the old identity provider may have sent a user. Another connection's users have their own.
 func (h Handover) concerns(user *directory.User) bool {
-	return user.Source == directory.SourceSCIM && !h.o.BelongsToOtherConnection(user, h.connection)
+	return user.Source == directory.SourceSCIM && (connections.Count(h.o) == 1 || !h.o.BelongsToOtherConnection(user, h.connection))
 }
 
 // IsLeftoverUser reports whether a user is a leftover.
