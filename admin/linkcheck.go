@@ -15,14 +15,8 @@ import (
 	"domicile/service/paging"
 )
 
-// maxCheckedLinks limits the work for one page of suspect links. Each check runs the rules of a sign-in, and few links are suspect. A
-// caller who asks for the largest page, as the command line does, wants the whole list, and should not need thousands of requests.
-func maxCheckedLinks(pageSize int) int {
-	if pageSize == paging.MaxPageSize {
-		return 100_000
-	}
-	return 500
-}
+// maxCheckedLinks limits the work for one page of suspect links. Each check runs the rules of a sign-in, and few links are suspect.
+const maxCheckedLinks = 500
 
 // listSuspectLinks returns a page of an organization's links that look wrong.
 func (s *Service) listSuspectLinks(ctx context.Context, call api.Call, in api.Paging) (api.SuspectLinks, error) {
@@ -73,7 +67,7 @@ func findSuspectLinks(
 			if finding := checker.Check(link); finding.Suspicion != "" {
 				page.Links = append(page.Links, toAPISuspectLink(o, link, finding))
 			}
-			if checked++; len(page.Links) == size || checked == maxCheckedLinks(size) {
+			if checked++; len(page.Links) == size || checked == maxCheckedLinks {
 				page.NextPage = paging.NextPageAfter(id + "\x00" + strings.Join(linkIDParts(link), "\x00"))
 				return page, nil
 			}

@@ -10,17 +10,18 @@ import (
 	"domicile/internal/api"
 )
 
-const defaultPageSize = 50
-
-// MaxPageSize is the largest page that a caller may ask for.
-const MaxPageSize = 200
+// Page sizes for paginated lists.
+const (
+	defaultPageSize = 50
+	maxPageSize     = 200
+)
 
 // Parse returns the requested page size and the position of the last row on the previous page. The position is empty
 // for the first page. Invalid input results in a KindInvalid error.
 func Parse(p api.Paging) (size int, after string, err error) {
-	if p.PageSize < 0 || p.PageSize > MaxPageSize {
+	if p.PageSize < 0 || p.PageSize > maxPageSize {
 		return 0, "", directory.Errorf(directory.KindInvalid, "page_size", "%s must be between 1 and %d", "page_size",
-			MaxPageSize)
+			maxPageSize)
 	}
 	position, err := base64.RawURLEncoding.Strict().DecodeString(p.PageToken)
 	if err != nil {

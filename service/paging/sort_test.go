@@ -33,7 +33,7 @@ func TestSort_neitherRepeatsNorSkipsUnchangedRows(t *testing.T) {
 		"users":  func(a, b SortKey) int { return cmp.Or(cmp.Compare(a.Number, b.Number), byName(a, b)) },
 		"-users": func(a, b SortKey) int { return cmp.Or(cmp.Compare(b.Number, a.Number), byName(a, b)) },
 	} {
-		for _, size := range []int{1, 2, 7, unchanged, MaxPageSize} {
+		for _, size := range []int{1, 2, 7, unchanged, maxPageSize} {
 			random, sort := rand.New(rand.NewPCG(1, uint64(size))), newSort(order)
 			sort.Keep = func(row SortKey) bool { return row.ID != "0" }
 			var stable, got []SortKey
