@@ -344,6 +344,7 @@ var schemaDescriptions = map[string]string{
 	"SyncLog":                   "A page of the sync log, newest first.",
 	"SyncMembers":               "The members that one request added to a group, or removed from it.",
 	"SyncRow":                   "A sync log entry. It records a SCIM write, a failed SCIM request, or an administrative action such as restoring a user.",
+	"SyncThrottling":            "How many SCIM requests of an organization exceeded its rate limit in the last 24 hours.",
 	"GroupMove":                 "An offer to move the team and the mappings of a group from sign-ins to a SCIM group.",
 	"GroupMoves":                "The groups from sign-ins that SCIM groups could take over from.",
 	"GroupMoveTrial":            "A request to preview moves from groups from sign-ins to SCIM groups.",
