@@ -103,8 +103,8 @@ func (p *planner) restoreDomains() {
 		}
 	}
 	// A subdomain returns only as a subdomain, so that it still ends with its parent.
-	for old := range p.then.Domains() {
-		if old.Parent != "" && !slices.Contains(p.now.Record().Domains, old.Name) {
+	for _, name := range p.then.Record().Domains {
+		if old := orZero(p.then.Domain(name)); old.Parent != "" && !slices.Contains(p.now.Record().Domains, old.Name) {
 			add := &command.AddSubdomains{Parent: old.Parent, Names: []string{old.Name}}
 			p.applyStep(newDomainClaimStep(changeRestore, old.Name, add).requireOptIn(
 				"this subdomain was removed; it can return only while the organization has its parent"))

@@ -78,3 +78,15 @@ func TestRecover_withoutCopyReturnsOnlyTheSubdomainsThatWereLeft(t *testing.T) {
 		w.wantSubdomain(slices.Contains(domains, subdomain))
 	}
 }
+
+func TestRecover_returnsSubdomainsInTheirOrder(t *testing.T) {
+	w := newWorld(t)
+	names := []string{subdomain, "sales." + subdomain}
+	w.MustApply(acme, &command.AddSubdomains{Parent: "acme.example", Names: names})
+	backup, want := w.takeBackup(), w.organization().Record().Domains
+	w.changeSettings(func(s *settings) { s.Domains = []string{"acme.example"} })
+	w.restore(api.Recovery{Backup: backup, ExtraIDs: names})
+	if got := w.organization().Record().Domains; !slices.Equal(got, want) {
+		t.Errorf("the domains are %q, want %q", got, want)
+	}
+}
