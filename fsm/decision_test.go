@@ -53,6 +53,16 @@ func TestBlockedPerson_isRecognizedByAnAddressThatSCIMTookAway(t *testing.T) {
 	l.assertStatus(1, false, true)
 }
 
+func TestBlockedPerson_isRecognizedByAnAccountThatWasLinkedAfterTheBlock(t *testing.T) {
+	const account = "account-with-a-long-id"
+	l, _ := newLedgerWithHold(t)
+	l.mustApply("acme", &command.BlockUser{ID: userID(0), Blocked: true})
+	l.mustApply("acme", &command.LinkAccount{Connection: "connection", Subject: account, User: userID(0)})
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+	l.provision(1, account, true)
+	l.assertStatus(1, false, true)
+}
+
 func TestBlockedPerson_holdsNoRenamedReactivatedOrRestoredUser(t *testing.T) {
 	l := newLedgerWithBlockedUser(t)
 	l.provision(1, "", false)

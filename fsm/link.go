@@ -45,6 +45,9 @@ func (tx *txn) createLink(o *state.Organization, link directory.Link) bool {
 		}
 	}
 	state.Links.Put(o, &link)
+	if user, ok := o.User(link.User); ok && user.Is(directory.Blocked) {
+		tx.state.RememberBlockedPerson(o, user)
+	}
 	return true
 }
 
