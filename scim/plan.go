@@ -145,8 +145,9 @@ var searchableAttributes = []string{"userName", "displayName", "emails.value"}
 // extractRequiredSubstring returns the case-folded substring that a name or email address must contain to satisfy a comparison.
 // It returns "" if the search index does not apply. Surrounding spaces are trimmed, as they are in the index.
 func extractRequiredSubstring(kind Kind, compare *filter.Compare, value string) string {
-	if kind != Users || value == "" || !(compare.Op == filter.Eq || compare.Op.IsSubstring()) ||
-		!slices.Contains(searchableAttributes, compare.Ref.String()) {
+	requiresValue := value != "" && (compare.Op == filter.Eq || compare.Op.IsSubstring())
+	isSearchable := kind == Users && slices.Contains(searchableAttributes, compare.Ref.String())
+	if !requiresValue || !isSearchable {
 		return ""
 	}
 	return strings.TrimSpace(strings.ReplaceAll(directory.Fold(value), "\n", " "))

@@ -73,7 +73,9 @@ func (c Compare) match(o schema.Object) bool {
 func (c Compare) TestsOneString() bool {
 	a := c.Ref.Attr
 	_, isText := c.Value.(string)
-	return isText && c.Op != Ne && c.Ref.URN == "" && c.Ref.Sub == nil && a.Type == schema.TypeString && !a.MultiValued && a.IsStored()
+	isCoreAttribute := c.Ref.URN == "" && c.Ref.Sub == nil
+	isStoredString := a.Type == schema.TypeString && !a.MultiValued && a.IsStored()
+	return isText && c.Op != Ne && isCoreAttribute && isStoredString
 }
 
 // MatchString reports whether a string value satisfies the comparison, whose operator must not be "ne".
