@@ -215,7 +215,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	case application.AgentGrants && principal.Organization.ForbidsApplication(application.ID):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied,
 			"an owner of the user's organization has forbidden this application"))
-	case (application.RequireConfirmation || application.AgentGrants) && !r.confirmed:
+	case s.needsConfirmation(application, r.Redirect) && !r.confirmed:
 		return s.promptForConfirmation(r, view, application, principal)
 	}
 	return s.issueCode(r, client{Application: application, URL: r.Client}, principal, view.Era())

@@ -32,6 +32,15 @@ type APIAccess struct {
 	Scopes []string
 }
 
+// needsConfirmation reports whether the user must confirm a sign-in whose code goes to the given redirect URI. Without a secret, any
+// program that can receive the code on the user's device can also redeem it. A region on loopback is for development, where web
+// applications have loopback URIs too.
+func (s *Service) needsConfirmation(a *directory.Application, redirect string) bool {
+	_, isOnDevice := describeDestination(redirect)
+	canBeImpersonated := a.IsPublic() && isOnDevice && !isLoopback(s.origin)
+	return a.RequireConfirmation || a.AgentGrants || canBeImpersonated
+}
+
 // promptForConfirmation returns a result that prompts the user to confirm the sign-in.
 func (s *Service) promptForConfirmation(
 	r *request, view *state.View, a *directory.Application, principal Principal,
