@@ -69,7 +69,7 @@ func (s *Service) listAgentApplications(ctx context.Context, call api.Call, _ ap
 	}
 	list := []api.AgentApplication{}
 	for application := range view.Applications() {
-		if offersAgents(application, o.Record().ID) {
+		if offersAgents(application, o.Record()) {
 			list = append(list, api.AgentApplication{
 				ID: string(application.ID), Name: application.Name, Agents: counts[application.ID], CutOff: cutOff[application.ID],
 				Forbidden: o.Record().ForbidsApplication(application.ID),
@@ -90,15 +90,16 @@ func (s *Service) OffersAgents(ctx context.Context, call api.Call) (bool, error)
 		return false, err
 	}
 	for application := range view.Applications() {
-		if offersAgents(application, o.Record().ID) {
+		if offersAgents(application, o.Record()) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-func offersAgents(application *directory.Application, organization directory.OrganizationID) bool {
-	return application.AgentGrants && application.AllowsOrganization(organization)
+// offersAgents also counts a forbidden application that has no agent grants any more, so that owners can lift the ban.
+func offersAgents(application *directory.Application, org *directory.Organization) bool {
+	return (application.AgentGrants || org.ForbidsApplication(application.ID)) && application.AllowsOrganization(org.ID)
 }
 
 func (s *Service) forbidAgentApplication(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
@@ -114,7 +115,7 @@ func (s *Service) setApplicationForbidden(ctx context.Context, call api.Call, fo
 	return s.ReadModifyWrite(ctx, call, func(view *state.View, o *state.Organization) error {
 		org := *o.Record()
 		application, exists := view.Application(directory.ApplicationID(call.ID))
-		isOffered := exists && offersAgents(application, org.ID)
+		isOffered := exists && offersAgents(application, &org)
 		switch i := slices.Index(org.ForbiddenApplications, call.ID); {
 		case i < 0 && !isOffered:
 			return directory.Errorf(directory.KindNotFound, "", "application %q not found", call.ID)

@@ -301,11 +301,17 @@ func validateOrganization(org *directory.Organization) error {
 	return org.Validate()
 }
 
-// validateForbiddenApplications rejects new IDs that belong to no application, because they would silently forbid nothing.
+// validateForbiddenApplications accepts a new ID only if it belongs to an application for agents. An unknown ID would silently forbid
+// nothing, and that of another application would keep all users out of it.
 func validateForbiddenApplications(view *state.View, current, next []string) error {
 	for _, id := range next {
-		if _, exists := view.Application(directory.ApplicationID(id)); !exists && !slices.Contains(current, id) {
+		switch application, exists := view.Application(directory.ApplicationID(id)); {
+		case slices.Contains(current, id):
+		case !exists:
 			return directory.Errorf(directory.KindInvalid, "forbidden_applications", "application %q not found", id)
+		case !application.AgentGrants:
+			return directory.Errorf(directory.KindInvalid, "forbidden_applications",
+				"application %q is not for agents, so it cannot be forbidden", id)
 		}
 	}
 	return nil

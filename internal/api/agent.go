@@ -75,5 +75,5 @@ type AgentApplication struct {
 
 // AgentApplications is a list of the applications through which agents can connect.
 type AgentApplications struct {
-	Applications []AgentApplication `json:"agent_applications" doc:"The applications with agent grants that the operator offers to the organization, sorted by name."`
+	Applications []AgentApplication `json:"agent_applications" doc:"The applications with agent grants that the operator offers to the organization, and those that it has forbidden, sorted by name."`
 }

@@ -212,7 +212,7 @@ func (s *Service) evaluateRequest(ctx context.Context, r *request, session strin
 	case !ok || !application.AllowsOrganization(principal.Organization.ID):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied,
 			"this application is not available to the user's organization"))
-	case application.AgentGrants && principal.Organization.ForbidsApplication(application.ID):
+	case principal.Organization.ForbidsApplication(application.ID):
 		return AuthorizeResult{}, s.withErrorRedirect(r, authserver.NewError(authserver.CodeAccessDenied,
 			"an owner of the user's organization has forbidden this application"))
 	case s.needsConfirmation(application, r.Redirect) && !r.confirmed:

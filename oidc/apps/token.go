@@ -193,11 +193,10 @@ func (s *Service) lookupTokenPrincipal(
 	return principal, o, ok && isAvailableTo(a, principal.Organization) && !principal.Session.AreTokensRevoked(a.ID, seq)
 }
 
-// isAvailableTo reports whether an application's tokens work in an organization. A ban ends agent grants, but tokens from before the
-// application had agent grants belong to browser sessions.
+// isAvailableTo reports whether an application's tokens work in an organization. A ban ends agent grants, and must also stop the
+// tokens that belong to browser sessions, because the operator can turn agent grants on and off.
 func isAvailableTo(a *directory.Application, org *directory.Organization) bool {
-	isForbidden := a.AgentGrants && org.ForbidsApplication(a.ID)
-	return a.AllowsOrganization(org.ID) && !isForbidden
+	return a.AllowsOrganization(org.ID) && !org.ForbidsApplication(a.ID)
 }
 
 // lookupPrincipal returns the principal and organization for a session cookie hash. It returns false if the session
