@@ -106,28 +106,52 @@ func (tw randomTwins) changeMappings(group directory.ResourceID) {
 	tw.write("user:1", p)
 }
 
+// deleteRandomGroups creates groups and deletes each with a prepared command. It returns the number of preparations that were used.
+func (tw randomTwins) deleteRandomGroups(deletion func(group directory.ResourceID) command.Payload) (used int) {
+	for round := range 25 {
+		group := newGroupCommand(fmt.Sprint("staff", round), tw.someUsers(1+round%2)...)
+		group.ExternalID = tw.gen.randomName("external", 3)
+		tw.write("token:1", group)
+		if tw.gen.IntN(2) == 0 {
+			tw.changeMappings(group.ID)
+		}
+		write := func() { tw.changeAccess(group.ID) }
+		for range 5 {
+			write()
+		}
+		if tw.applyAfterWrites([]string{"token:1", "token:1", "user:1"}[round%3], deletion(group.ID), write) {
+			used++
+		}
+	}
+	return used
+}
+
 func TestPrepare_groupDeletionHasSameEffectAfterOtherWrites(t *testing.T) {
 	t.Parallel()
 	used := 0
 	for seed := range tier.Count[uint64](2, 15) {
-		tw := newRandomTwins(t, seed)
-		for round := range 25 {
-			group := newGroupCommand(fmt.Sprint("staff", round), tw.someUsers(1+round%2)...)
-			group.ExternalID = tw.gen.randomName("external", 3)
-			tw.write("token:1", group)
-			if tw.gen.IntN(2) == 0 {
-				tw.changeMappings(group.ID)
-			}
-			write := func() { tw.changeAccess(group.ID) }
-			for range 5 {
-				write()
-			}
-			if tw.applyAfterWrites([]string{"token:1", "token:1", "user:1"}[round%3], &command.DeleteGroup{ID: group.ID}, write) {
-				used++
-			}
-		}
+		used += newRandomTwins(t, seed).deleteRandomGroups(func(id directory.ResourceID) command.Payload { return &command.DeleteGroup{ID: id} })
 	}
 	if used < tier.Count(22, 170) {
+		t.Errorf("only %d preparations were used", used)
+	}
+}
+
+func TestPrepare_removalOfLeftoverGroupHasSameEffectAfterOtherWrites(t *testing.T) {
+	t.Parallel()
+	used := 0
+	for seed := range tier.Count[uint64](1, 6) {
+		tw := newRandomTwins(t, seed)
+		used += tw.deleteRandomGroups(func(id directory.ResourceID) command.Payload {
+			// Only a group from before the handover is a leftover.
+			tw.write("operator", new(command.EndReplacement))
+			tw.write("operator", &command.StartReplacement{Connection: "connection", Provider: "entra"})
+			tw.write("operator", tw.l.switchProviderCommand())
+			tw.write("operator", new(command.StartHandover))
+			return &command.RemoveLeftover{Group: id}
+		})
+	}
+	if used < tier.Count(15, 100) {
 		t.Errorf("only %d preparations were used", used)
 	}
 }
@@ -141,12 +165,15 @@ func (tw randomTwins) randomProfileFields(i int) command.UserFields {
 	if gen.IntN(4) > 0 {
 		attributes = append(attributes, `"title":"Director"`)
 	}
-	switch home := fmt.Sprintf("user.%d@labs.example", i); gen.IntN(3) {
+	switch home := fmt.Sprintf("user.%d@labs.example", i); gen.IntN(4) {
 	case 0:
 		f.Emails = nil
 	case 1:
 		f.Emails = []string{home, f.UserName}
 		attributes = append(attributes, fmt.Sprintf(`"emails":[{"value":%q},{"value":%q,"type":"work"}]`, home, f.UserName))
+	case 2:
+		f.UserName, f.Emails = fmt.Sprintf("user.%d@mail.acme.example", i), nil
+		f.UserNameKey = f.UserName
 	}
 	f.Attributes = "{" + strings.Join(attributes, ",") + "}"
 	return f
@@ -177,6 +204,12 @@ func (tw randomTwins) randomRecordChange() command.Payload {
 		}
 		tw.write("operator", &command.PutDomain{Name: "labs.example", Challenge: "challenge"})
 		return &command.CheckDomain{Name: "labs.example", Challenge: "challenge", Found: true}
+	}
+	if subdomain := "mail.acme.example"; gen.view.Level() >= levels.V0_43 && slices.Contains(f.Domains, "acme.example") && gen.IntN(4) == 0 {
+		if slices.Contains(f.Domains, subdomain) {
+			return &command.DeleteDomain{Name: subdomain}
+		}
+		return &command.AddSubdomains{Parent: "acme.example", Names: []string{subdomain}}
 	}
 	f.Withheld = [][]string{nil, {"title"}, {"title", "department"}}[gen.IntN(3)]
 	f.DeriveEmails = gen.view.Level() >= levels.V0_43 && gen.IntN(2) == 0

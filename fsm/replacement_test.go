@@ -24,11 +24,15 @@ func newLedgerWithStaff(t *testing.T, n int) *ledger {
 
 func (l *ledger) switchProvider() {
 	l.Helper()
+	l.mustApply("acme", l.switchProviderCommand())
+}
+
+func (l *ledger) switchProviderCommand() *command.PutConnection {
 	connection, _ := l.organization("acme").Connection("connection")
-	l.mustApply("acme", &command.PutConnection{
+	return &command.PutConnection{
 		ID: "connection", ExpectVersion: connection.Version, Issuer: "https://new.example", ClientID: connection.ClientID + "+", Enabled: true,
 		ConnectionSettings: directory.ConnectionSettings{AuthMethod: directory.AuthBasic},
-	})
+	}
 }
 
 func (l *ledger) startHandover() {
