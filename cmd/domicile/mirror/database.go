@@ -41,6 +41,9 @@ func NewDatabase(url seal.Secret, schema string) (*Database, error) {
 		return nil, errors.New("the URL must have the form " + example +
 			"?sslmode=verify-full. Check the port and parameters, and make sure that the password is percent-encoded")
 	}
+	if err := checkTLSIsChosen(config); err != nil {
+		return nil, err
+	}
 	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, 10*time.Second)
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "domicile mirror")
 	config.RuntimeParams["client_encoding"] = "UTF8"
