@@ -27,6 +27,8 @@ type archiveIndex struct {
 	Parts   []byte          `json:"parts"`             // concatenated part IDs, in order
 	Secrets []secret        `json:"secrets"`
 	Tasks   []api.MoveTask  `json:"tasks"`
+
+	NeedsProductLogin bool `json:"needs_product_login,omitempty"` // the organization has users who sign in only at the product
 }
 
 // secret is a decrypted secret in the archive index. Secrets are kept apart from their records, so that re-encrypting

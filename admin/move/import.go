@@ -117,7 +117,7 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *archiveIndex,
 const startOverHint = "to start over, unfreeze the organization in the source cluster and repeat the move"
 
 // checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
-// bring back erased or revoked data.
+// bring back erased or revoked data, and one whose users could bypass the product's login.
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *archiveIndex) error {
 	if err := levels.CheckReleased(x.Level); err != nil {
 		return conflictErrorf("%s", err)
@@ -137,6 +137,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case x.Copy:
 	case view.QuietSince() != 0:
 		return errQuiet
+	case x.NeedsProductLogin && !view.Settings().HasProductLogin():
+		return conflictErrorf("the organization's invited users sign in at the product, and emailed codes would bypass that login in the new cluster; set product_login_url there first")
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflictErrorf("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
