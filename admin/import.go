@@ -52,7 +52,7 @@ func (s *Service) importIntoDraft(
 	ctx context.Context, call api.Call, draft *importer.Draft, in *api.ImportPart,
 ) (out api.ImportOutcomes, err error) {
 	out.Organization, err = draft.ApplyRow(func(row *api.ImportOutcome) error {
-		return s.importOrganization(ctx, call, &in.Organization, row)
+		return s.importOrganization(ctx, call, &in.Organization, in.TrustNames, row)
 	})
 	if call.Organization = out.Organization.ID; err != nil || call.Organization == "" {
 		return out, err
@@ -82,7 +82,7 @@ func (s *Service) importIntoDraft(
 
 // importOrganization finds or creates the organization that the import specifies.
 func (s *Service) importOrganization(
-	ctx context.Context, call api.Call, in *api.ImportOrganization, row *api.ImportOutcome,
+	ctx context.Context, call api.Call, in *api.ImportOrganization, trustNames bool, row *api.ImportOutcome,
 ) error {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
@@ -99,8 +99,8 @@ func (s *Service) importOrganization(
 		if moving := view.LatestMove(found.ID).CheckWritable(); moving != nil {
 			return moving
 		}
-		if in.New != nil && in.New.Suspended && !found.Suspended {
-			row.Notes = append(row.Notes, "the organization is disabled in the source, but the existing organization was not suspended")
+		if err := importer.CheckMatch(found, in, by, trustNames); err != nil {
+			return err
 		}
 		if in.ReferenceID == "" || found.ReferenceID != "" {
 			return nil
@@ -179,6 +179,9 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 			return nil
 		}
 	}
+	if err := s.checkKnowsRevokedTokens(ctx, o.Record().ID); err != nil {
+		return err
+	}
 	row.Outcome, row.ID = api.ImportCreated, s.deps.NewID()
 	_, err = s.Propose(ctx, call, &command.CreateToken{
 		Tokens: []command.NewToken{{ID: directory.TokenID(row.ID), Hash: directory.Hash(hash), Name: importer.TokenName}},
@@ -197,4 +200,19 @@ func (s *Service) importSCIMEndpoint(ctx context.Context, call api.Call, in *api
 		}
 	}
 	return err
+}
+
+// checkKnowsRevokedTokens rejects an organization that has moved here, because only its earlier cluster remembers which tokens
+// it has imported.
+func (s *Service) checkKnowsRevokedTokens(ctx context.Context, id directory.OrganizationID) error {
+	view, err := s.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
+		return err
+	}
+	// The tombstone expires, and a canceled move deletes the record of the previous one.
+	if view.Tombstone(id).Arrived != 0 || view.LatestMove(id).State == directory.MoveArrived {
+		return directory.Errorf(directory.KindConflict, "token_sha256",
+			"the organization has moved to this cluster, which cannot tell whether this token was revoked before. Retry the import without the token, then run 'domicile token create' and give the new token to the identity provider")
+	}
+	return nil
 }

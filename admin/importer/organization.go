@@ -32,6 +32,21 @@ func FindOrganization(view *state.View, in *api.ImportOrganization) (found *dire
 	}
 }
 
+// CheckMatch returns an error if the result of FindOrganization must not get the request's data.
+func CheckMatch(found *directory.Organization, in *api.ImportOrganization, by string, trustNames bool) error {
+	// An import finds an organization that it has created by its name, so the slug must vouch for that.
+	hasRequestedSlug := in.New != nil && in.New.Slug == found.Slug
+	switch {
+	case by == "name" && !hasRequestedSlug && !trustNames:
+		return conflictErrorf("%q matches organization %s only by its name, which owners choose; "+
+			"specify the slug, or check the matches and pass --trust-names", in.KnownAs, found.Slug)
+	case in.New != nil && in.New.Suspended && !found.Suspended:
+		return conflictErrorf("the organization is disabled in the source, so its users would gain access to %s; "+
+			"suspend that organization, or correct the file", found.Slug)
+	}
+	return nil
+}
+
 // checkNotMoved returns an error if the requested organization has moved to another cluster. Recreating the
 // organization would bring its users back to this region, even those who were erased, and this region would no longer
 // point clients to the organization's new URL.

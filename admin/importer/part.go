@@ -29,6 +29,7 @@ type Part struct {
 	NewID        func() string
 
 	dryRun       bool
+	regrant      bool
 	provisioning bool      // the identity provider has started provisioning, so the import files may be out of date
 	teams        []teamIDs // indexed by position in the request
 
@@ -40,7 +41,7 @@ type Part struct {
 
 // Import imports the rows of a request and writes their outcomes to *out.
 func (p *Part) Import(ctx context.Context, in *api.ImportPart, out *api.ImportOutcomes) (err error) {
-	p.dryRun, p.teams = in.DryRun, make([]teamIDs, len(in.Teams))
+	p.dryRun, p.regrant, p.teams = in.DryRun, in.Regrant, make([]teamIDs, len(in.Teams))
 	p.foreignIDs = sync.OnceValue(func() map[directory.ResourceID]bool { return p.findForeignIDs(in.People) })
 	p.provisioning = hasStartedProvisioning(p.currentOrg())
 	out.Teams, out.People = make([]api.ImportOutcome, len(in.Teams)), make([]api.ImportOutcome, len(in.People))

@@ -90,7 +90,7 @@ func (p *Part) applyPerson(user *directory.User, r *personRow, row *api.ImportOu
 	if err != nil {
 		return err
 	}
-	row.ID = string(user.ID)
+	row.ID, row.Active = string(user.ID), user.Active
 	if err := p.setReferenceID(directory.ReferenceUser, row.ID, r.ReferenceID); err != nil {
 		return err
 	}
@@ -255,7 +255,12 @@ func (p *Part) grantRole(user *directory.User, grant command.Grant, row *api.Imp
 	old, has := p.currentOrg().Grant(&directory.Grant{
 		User: user.Number, Team: grant.Team, Override: grant.Override, Role: grant.Role,
 	})
-	if !has || old.Role.Rank() < grant.Role.Rank() {
-		p.applyOptionalStep(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
+	if has && old.Role.Rank() >= grant.Role.Rank() {
+		return
 	}
+	if doubt := p.explainPossibleLoss(user, grant); doubt != "" && !p.regrant {
+		addNote(row, "skipped %s because %s; %s", p.describeGrant(grant), doubt, api.ImportNeedsRegrant)
+		return
+	}
+	p.applyOptionalStep(&command.ChangeGrants{Put: []command.Grant{grant}}, row, description)
 }

@@ -15,11 +15,14 @@ type ImportPart struct {
 	Teams        []ImportTeam       `json:"teams,omitempty" is:"items=2000" doc:"The teams and groups to find or create. Memberships refer to them by their position in this list."`
 	People       []ImportPerson     `json:"people,omitempty" is:"items=500" doc:"The users to find or create, with their memberships, roles and accounts."`
 	SCIM         *ImportSCIM        `json:"scim,omitempty" doc:"The endpoint to take over. Send it only in the last request, because it activates SCIM."`
+
+	Regrant    bool `json:"regrant,omitempty" doc:"Whether existing users also get teams and roles that they have lost, or may have lost. Without it, those are skipped with a note."`
+	TrustNames bool `json:"trust_names,omitempty" doc:"Whether an organization is accepted if only its name matches known_as. Owners can choose any name."`
 }
 
 // ImportOrganization identifies the organization to import into.
 type ImportOrganization struct {
-	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug, reference ID or name of the organization."`
+	KnownAs     string                 `json:"known_as,omitempty" is:"length=200 text=name" doc:"The ID, slug or reference ID of the organization. Its name is accepted with trust_names, or if its slug is that in new."`
 	IgnoreNames bool                   `json:"ignore_names,omitempty" doc:"Whether to ignore organization names when matching known_as. Names are less reliable than the other identifiers because owners can choose any name."`
 	ReferenceID string                 `json:"reference_id,omitempty" is:"length=128 text=exact" doc:"The organization's ID in your own database. The value is saved only if the organization does not have a reference ID yet."`
 	New         *ImportOrganizationNew `json:"new,omitempty" doc:"If omitted, an organization that does not exist is rejected."`
@@ -30,7 +33,7 @@ type ImportOrganizationNew struct {
 	Slug      string   `json:"slug" is:"required length=63 text=slug" doc:"The short name for URLs and commands, unique in the region."`
 	Name      string   `json:"name" is:"required length=200 text=name" doc:"The name that users see on pages and in emails."`
 	Domains   []string `json:"domains,omitempty" is:"items=100 length=253 text=domain" doc:"The email domains, which are imported as verified. Those of public email services are skipped."`
-	Suspended bool     `json:"suspended,omitempty" doc:"Whether nobody can sign in to the new organization. An existing organization keeps its state."`
+	Suspended bool     `json:"suspended,omitempty" doc:"Whether nobody can sign in to the new organization. An existing organization that is not suspended is then rejected."`
 }
 
 // ImportConnection is a connection to import. A SAML connection needs saml.entity_id, even with metadata.
@@ -120,6 +123,9 @@ const (
 // ImportAmbiguous ends the note for a name that several organizations have.
 const ImportAmbiguous = "specify the organization by its ID"
 
+// ImportNeedsRegrant ends the note for a team or role that is imported only with ImportPart.Regrant.
+const ImportNeedsRegrant = "remove it from the file or, if the file is up to date, pass --regrant"
+
 // ImportSkippedDomain starts the note for a domain that is not imported.
 const ImportSkippedDomain = "skipped the domain "
 
@@ -132,7 +138,8 @@ type ImportOutcome struct {
 	ID      string   `json:"id,omitempty" doc:"The ID of the record in this region."`
 	Notes   []string `json:"notes,omitempty" doc:"Messages that explain why the row was rejected or only partly imported."`
 
-	Match *ImportMatch `json:"match,omitempty" doc:"Set only for an organization that already existed."`
+	Match  *ImportMatch `json:"match,omitempty" doc:"Set only for an organization that already existed."`
+	Active bool         `json:"active,omitempty" doc:"For a user's row that was not refused, whether the user is active. An import deactivates no existing user."`
 
 	Connection    *Connection `json:"connection,omitempty" doc:"For a connection's row, the new or existing connection. In a dry run, the ID and URLs of a new one are not final."`
 	ServedDomains []string    `json:"served_domains,omitempty" doc:"For a connection's row, the organization's domains in which the connection finds and creates users by email address."`

@@ -24,6 +24,7 @@ type Connection struct {
 	isTransient bool                 // its subjects are NameIDs that change with every sign-in
 	isDoubtful  bool                 // only rows of inactive users describe it, so their state may be meant for the connection
 	conflict    error                // two rows disagree about it, or a setting is invalid
+	lostCheck   string               // a check that the source made at each sign-in, and that Domicile does not make
 	isOnlyNamed bool
 	values      map[string]any // the settings that are not basic, by column; see applySettings
 	filled      []string       // the basic columns that some row has a value in
@@ -179,7 +180,7 @@ func (o *Organization) addConnection(next *Connection) {
 			"an import creates one connection for each, so correct or remove one of the rows", next.Location))
 	}
 	other.mergeSettings(next)
-	other.ClientSecret = cmp.Or(other.ClientSecret, next.ClientSecret)
+	other.ClientSecret, other.lostCheck = cmp.Or(other.ClientSecret, next.ClientSecret), cmp.Or(other.lostCheck, next.lostCheck)
 	other.SharedRedirect, other.isTransient = other.SharedRedirect || next.SharedRedirect, other.isTransient || next.isTransient
 	if !next.isEnabled() {
 		other.Enabled, other.Notes = next.Enabled, next.Notes
@@ -240,6 +241,9 @@ func (p *Plan) finishConnections(o *Organization) {
 	slices.SortStableFunc(o.Connections, func(a, b *Connection) int { return cmp.Compare(importOrder(a), importOrder(b)) })
 	enabled := len(slices.DeleteFunc(slices.Clone(o.Connections), func(c *Connection) bool { return !c.isEnabled() || !c.isDescribed() }))
 	for _, c := range o.Connections {
+		if c.lostCheck != "" { // It still counts as enabled above, so that no other connection takes over its users.
+			c.disable(c.lostCheck + "; enforce that at the identity provider, and then run 'domicile connection enable'")
+		}
 		c.TrustSharedCallback = c.SharedRedirect && p.options.TrustSharedCallback
 		if c.SAML == nil {
 			p.noteSecondClient(o, c)

@@ -62,6 +62,11 @@ func (p *Plan) addMergedLeavers(o *Organization) {
 
 func (p *Person) isLeaver() bool { return p.inactiveAt != "" || p.isDeleted }
 
+// LeaverSource returns the row that marks a leaver as inactive or deleted.
+func (p *Person) LeaverSource() Source {
+	return Source{cmp.Or(p.inactiveAt, p.Location), p.Description}
+}
+
 // Grantees returns the people who are not leavers, and have teams, roles or linked accounts.
 func (o *Organization) Grantees() []*Person {
 	return o.selectPeople(func(p *Person) bool { return !p.isLeaver() && len(p.In)+len(p.Roles)+len(p.Accounts) > 0 })

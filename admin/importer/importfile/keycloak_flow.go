@@ -24,19 +24,25 @@ const createUserStep = "idp-create-user-if-unique"
 // passiveSteps are the authenticators that never reject a new user.
 var passiveSteps = []string{"idp-review-profile", "conditional-user-configured", "idp-add-organization-member"}
 
+// describeSignInCheck names a check that Keycloak made at each sign-in, and that Domicile does not make. It returns "" if there is none.
+func (p *realmProvider) describeSignInCheck() string {
+	switch {
+	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
+		return "Domicile does not check the claim that Keycloak required"
+	case p.PostBrokerLoginFlowAlias != "":
+		return fmt.Sprintf("Domicile does not run Keycloak's post-login flow %q", p.PostBrokerLoginFlowAlias)
+	}
+	return ""
+}
+
 // explainWhyNewUsersMayBeRejected explains why Keycloak may have rejected some of an identity provider's new users. It
 // returns "" if the export shows that Keycloak admitted all new users.
 func (r *realm) explainWhyNewUsersMayBeRejected(p *realmProvider) string {
 	flow := cmp.Or(p.FirstBrokerLoginFlowAlias, r.FirstBrokerLoginFlow, "first broker login")
-	switch creates, passes := r.simulateFlow(flow, make(map[string]bool)); {
-	case strings.EqualFold(p.setting("filteredByClaim"), "true"):
-		return "Domicile does not check the claim that Keycloak required (restrict access at the identity provider instead)"
-	case p.PostBrokerLoginFlowAlias != "":
-		return fmt.Sprintf("Domicile does not run Keycloak's post-login flow %q (enforce its conditions at the identity provider instead)", p.PostBrokerLoginFlowAlias)
-	case !creates || !passes:
+	if creates, passes := r.simulateFlow(flow, make(map[string]bool)); !creates || !passes {
 		return fmt.Sprintf("Keycloak's flow %q may reject some new users", flow)
 	}
-	return ""
+	return p.describeSignInCheck()
 }
 
 // simulateFlow traces a new user's path through a Keycloak authentication flow. It reports whether the flow creates the

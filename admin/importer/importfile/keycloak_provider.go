@@ -176,7 +176,7 @@ func (r *realmImport) addProvider(p *realmProvider, owner providerOwner) {
 		r.addRejection(source, errors.New("the identity provider has no issuer; set the issuer in Keycloak and export again"))
 		return
 	}
-	next := &Connection{Source: source}
+	next := &Connection{Source: source, lostCheck: p.describeSignInCheck()}
 	next.Name, next.Enabled = cmp.Or(p.DisplayName, p.Alias), new(p.signsUsersIn())
 	if isSAML {
 		r.readSAMLSettings(p, next)

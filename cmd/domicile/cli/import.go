@@ -24,6 +24,8 @@ type importFlags struct {
 	tokenFile string
 	keyFile   string
 	dryRun    bool
+
+	regrant, trustNames bool // see api.ImportPart
 }
 
 func newImportCommand() *cobra.Command {
@@ -53,7 +55,7 @@ func newImportCommand() *cobra.Command {
 			if err != nil {
 				return suggestEncodingFlag(err)
 			}
-			return runImport(cmd, t, c, plan, flags.dryRun)
+			return runImport(cmd, t, c, plan, flags)
 		},
 	}
 	t.addFlags(cmd)
@@ -68,6 +70,10 @@ func newImportCommand() *cobra.Command {
 		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= to ignore the field or column called NAME")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
 		"treat email addresses as verified even if the files mark them as unverified")
+	f.BoolVar(&flags.trustNames, "trust-names", false,
+		"accept an organization that matches only by its name, although owners can choose any name")
+	f.BoolVar(&flags.regrant, "regrant", false,
+		"also give existing users the teams and roles that they have lost, or may have lost")
 	f.BoolVar(&flags.LDAPUsers, "ldap-users", false,
 		"also import users that Keycloak copied from LDAP or another user storage provider")
 	f.StringVar(&flags.LegacyURL, "legacy-url", "",

@@ -181,7 +181,7 @@ func TestImport_matchesAliasOnlyBySlug(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "mallory", "--name", "Globex")
 	s.run("org", "create", "acme")
-	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n")).assertFinding(t, "t.csv:2",
+	s.runImport(0, writeFile(t, "t.csv", "organization,team\nGlobex,Sales\n"), "--trust-names").assertFinding(t, "t.csv:2",
 		"organization mallory by its name")
 	report := s.runImport(0,
 		writeFile(t, "realm.json",
@@ -328,8 +328,6 @@ func TestImport_reportsRestrictionsThatItCannotApply(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	realm := writeFile(t, "realm.json", `{"realm":"saas","organizations":[{"id":"o1","alias":"acme","enabled":false}]}`)
-	s.runImport(0, realm).assertFinding(t, "realm.json", "was not suspended")
 	table := writeFile(t, "users.csv", "org,email,subject\nacme,ann@acme.example,00u1\n")
 	s.runImport(0, table).assertFinding(t, "users.csv:2", "skipped the subject")
 }
@@ -339,15 +337,15 @@ func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
 	s.run("org", "create", "acme")
-	importTable := func(table string) importResult {
-		return s.runImport(0, writeFile(t, "t.csv", table), "--organization", "acme")
+	importTable := func(code int, table string) importResult {
+		return s.runImport(code, writeFile(t, "t.csv", table), "--organization", "acme")
 	}
 	isAdministrator := func() bool {
 		o, ann := s.importedUser("acme", "1")
 		_, granted := o.Grant(&directory.Grant{User: ann.Number, Role: directory.RoleAdministrator})
 		return granted
 	}
-	importTable("id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n")
+	importTable(0, "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n")
 	const lockedUser = "email,team,role,locked\nann@acme.example,Payroll,admin,yes\n"
 	for _, table := range []string{
 		lockedUser,
@@ -356,7 +354,7 @@ func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
 		"user_id,team,team_role,role,deactivated_at\n1,Payroll,,admin,2026-01-02\n",
 		"user_id,team,team_role,role,locked\n1,Sales,,,yes\n1,Payroll,,admin,\n",
 	} {
-		importTable(table).assertFinding(t, "t.csv:2", "teams, roles")
+		importTable(1, table).assertFinding(t, "t.csv:2", "teams, roles")
 		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 		if isAdministrator() {
 			t.Fatalf("%q made Ann an administrator", table)
@@ -364,7 +362,7 @@ func TestImport_inactiveRowGrantsActiveUserNothing(t *testing.T) {
 	}
 
 	s.run("user", "update", "acme", "ann@acme.example", "--active", "false")
-	importTable(lockedUser)
+	importTable(0, lockedUser)
 	if !isAdministrator() {
 		t.Error("the row did not grant its role after Ann was deactivated")
 	}
@@ -392,7 +390,7 @@ func TestImport_doesNotLinkDisabledAccountToActiveUser(t *testing.T) {
 		`"federatedIdentities":[{"identityProvider":"idp","userId":"sub-mallory"}]}`
 	r.runImport(0, writeFile(t, "t.csv", "id,email\n1,ann@acme.example\n"), "--organization", "acme")
 	for _, enabled := range []bool{false, true} {
-		r.runImport(0, r.writeRealmExport("s3cret", fmt.Sprintf(ann, enabled))...)
+		r.runImport(map[bool]int{false: 1, true: 0}[enabled], r.writeRealmExport("s3cret", fmt.Sprintf(ann, enabled))...)
 		if got := r.canSignIn("mallory@acme.example"); got != enabled {
 			t.Errorf("with enabled = %t, the linked account can sign in: %t", enabled, got)
 		}

@@ -41,7 +41,7 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 	files := []string{
 		writeFile(t, "users.csv", "organization,id,email,idp_entity_id,subject\n"+
 			"acme,1,ann@acme.example,urn:idp,Ann@Acme.example\nacme,2,bob@acme.example,urn:idp,B0b\n"),
-		writeFile(t, "connections.csv", header+"acme,"+provider),
+		writeFile(t, "connections.csv", header+"acme,"+provider), "--trust-emails",
 	}
 	s.runImport(0, append(files, "--dry-run")...).assertFinding(t, "connections.csv:2", "can keep the URLs and keys")
 	s.runImport(0, files...).assertCounts(t, "connections", map[string]int{"created": 1})
@@ -98,18 +98,17 @@ func TestImport_inactiveRowAppliesToRowWithAnotherIdentifier(t *testing.T) {
 	const byID = "user_id,team\n1,Payroll\n"
 	for _, test := range []struct {
 		state, access string
-		exitCode      int
 	}{
-		{"email,active\nann@acme.example,false\n", byID, 0},
-		{"email,active,email_verified\nann@acme.example,false,false\n", byID, 1},
-		{"id,email,active\n77,ann@acme.example,false\n", byID, 1},
-		{"email,deleted\nann@acme.example,true\n", byID, 0},
-		{"id,email,active,deleted_at\n1,deleted-1,,2020-01-01\n", byID, 0},
-		{"org_id,email,active\na1,ann@acme.example,false\n", byID, 0},
-		{"org_id,user_name,deleted\na1,ann@acme.example,true\n", byID, 0},
-		{"id,team,locked\n1,,yes\n", "email,team\nann@acme.example,Payroll\n", 0},
+		{"email,active\nann@acme.example,false\n", byID},
+		{"email,active,email_verified\nann@acme.example,false,false\n", byID},
+		{"id,email,active\n77,ann@acme.example,false\n", byID},
+		{"email,deleted\nann@acme.example,true\n", byID},
+		{"id,email,active,deleted_at\n1,deleted-1,,2020-01-01\n", byID},
+		{"org_id,email,active\na1,ann@acme.example,false\n", byID},
+		{"org_id,user_name,deleted\na1,ann@acme.example,true\n", byID},
+		{"id,team,locked\n1,,yes\n", "email,team\nann@acme.example,Payroll\n"},
 	} {
-		s.runImport(test.exitCode, writeFile(t, "access.csv", test.access), writeFile(t, "state.csv", test.state), "--organization", "acme")
+		s.runImport(1, writeFile(t, "access.csv", test.access), writeFile(t, "state.csv", test.state), "--organization", "acme")
 		s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 	}
 	s.runImport(0, writeFile(t, "access.csv", byID), writeFile(t, "roles.csv", "org,user_id,role,deleted_at\nacme,1,owner,2020-01-01\n"),
@@ -122,7 +121,7 @@ func TestImport_deletedRowAppliesBeforeItsOrganizationHasTheID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
-	s.runImport(0, writeFile(t, "users.csv", "organization_id,id,email,deleted_at\nr1,1,ann@acme.example,2020-01-01\n"),
+	s.runImport(1, writeFile(t, "users.csv", "organization_id,id,email,deleted_at\nr1,1,ann@acme.example,2020-01-01\n"),
 		writeFile(t, "teams.csv", "organization,organization_id,user_id,team\nacme,r1,1,Payroll\n"))
 	s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 }
@@ -191,7 +190,7 @@ func TestImport_leaversSlugAppliesWhateverItsID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme", "--reference-id", "r1")
 	s.runImport(0, writeFile(t, "t.csv", "id,email,team\n1,ann@acme.example,\n2,bob@acme.example,Payroll\n"), "--organization", "acme")
-	s.runImport(0, writeFile(t, "users.csv", "organization_slug,organization_id,id,email,deleted\nacme,33,1,ann@acme.example,true\n"),
+	s.runImport(1, writeFile(t, "users.csv", "organization_slug,organization_id,id,email,deleted\nacme,33,1,ann@acme.example,true\n"),
 		writeFile(t, "teams.csv", "organization_id,user_id,team\nr1,1,Payroll\n"))
 	s.assertTeamMembers("acme", "Payroll", "bob@acme.example member")
 }
@@ -262,7 +261,7 @@ func TestImport_enablesOnlySAMLConnectionsThatTheSourceTrustsForTheirUsers(t *te
 func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	users := writeFile(t, "users.csv", "id,email,idp_entity_id,id_attribute,subject\n1,ann@acme.example,urn:a,uid,1001\n")
+	users := writeFile(t, "users.csv", "id,email,email_verified,idp_entity_id,id_attribute,subject\n1,ann@acme.example,true,urn:a,uid,1001\n")
 	connections := writeFile(t, "connections.csv", samlHeader+"\n"+samlRow("urn:a")+"\n")
 	for slug, files := range map[string][]string{"acme": {users, connections}, "globex": {connections, users}} {
 		s.run("org", "create", slug)
@@ -277,7 +276,7 @@ func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	if got := s.linkedSubject("initech", "1"); got != "" {
 		t.Errorf("the link %q was imported", got)
 	}
-	byIssuer := writeFile(t, "issuer.csv", "email,issuer,subject\nann@acme.example,urn:a,1001\n")
+	byIssuer := writeFile(t, "issuer.csv", "email,email_verified,issuer,subject\nann@acme.example,true,urn:a,1001\n")
 	s.runImport(1, connections, byIssuer, "--organization", "initech").assertFinding(t, "connections.csv:2", "use the column idp_entity_id")
 }
 
@@ -304,7 +303,7 @@ func TestImport_dryRunFindsConflictsOfNewConnections(t *testing.T) {
 		"acme,"+samlRow("urn:a")+",urn:app\nglobex,"+samlRow("urn:a")+",urn:app\n")
 	users := writeFile(t, "users.csv", "organization,email,idp_entity_id,subject\nacme,ann@acme.example,urn:a,"+strings.Repeat("x", 300)+"\n")
 	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
-		report := s.runImport(1, connections, users, "--create-organizations", mode)
+		report := s.runImport(1, connections, users, "--create-organizations", "--trust-emails", mode)
 		report.assertFinding(t, "connections.csv:3", "already has this legacy entity ID")
 		report.assertFinding(t, "users.csv:2", "its subject is not 1 to 255")
 	}

@@ -13,6 +13,9 @@ func (s *shell) importTable(code int, tables ...string) importResult {
 		text := strings.NewReplacer(" ", "\n", "@", "@acme.example", "ID", "00u1a2b3c4d5e6f7g8h",
 			"ACCOUNT", samlHeader+",subject", "SAML", samlRow("urn:a")).Replace(table)
 		args = append(args, writeFile(s.t, "t.csv", text+"\n"))
+		if strings.Contains(text, "subject") && !strings.Contains(text, "email_verified") {
+			args = append(args, "--trust-emails")
+		}
 	}
 	return s.runImport(code, args...)
 }
@@ -127,7 +130,7 @@ func TestImport_findsALeaverWhoseOtherRowHasAColleaguesID(t *testing.T) {
 	s := newShell(t)
 	s.run("org", "create", "acme")
 	s.importTable(0, "id,email,ACCOUNT 1,ann@,SAML, 2,old@,SAML,ID1")
-	s.importTable(0, "id,email,active 1,,false", "scim_id,email,role,external_id 8,old@,, 5,ann@,owner,ID1")
+	s.importTable(1, "id,email,active 1,,false", "scim_id,email,role,external_id 8,old@,, 5,ann@,owner,ID1")
 	s.importTable(0, "email,role ann@,owner").assertCounts(t, "people", map[string]int{"completed": 1})
 }
 

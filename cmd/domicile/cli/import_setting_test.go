@@ -40,7 +40,7 @@ func TestImport_reportsWhatIsKnownAboutAConnection(t *testing.T) {
 func TestImport_namesTheOrganizationThatLacksAConnection(t *testing.T) {
 	t.Parallel()
 	newShell(t).runImport(1, writeFile(t, "c.csv", "organization,"+samlHeader+"\nacme,"+samlRow("urn:a")), "--create-organizations",
-		writeFile(t, "u.csv", "organization,email,idp_entity_id,subject\nacme.,a@acme.example,urn:a,1\n")).
+		writeFile(t, "u.csv", "organization,email,email_verified,idp_entity_id,subject\nacme.,a@acme.example,true,urn:a,1\n")).
 		assertFinding(t, "u.csv:2", `no row describes this connection for organization "acme."`)
 }
 
@@ -63,7 +63,7 @@ func TestImport_dryRunRejectsTheSameConnectionsAsARealRun(t *testing.T) {
 			s.run("org", "create", "acme", "--name", "Acme Inc")
 			file := writeFile(t, "c.csv", "organization,issuer,client_id,client_secret,"+strings.ReplaceAll(table, "IDP", provider.Issuer()))
 			for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
-				report := s.runImport(1, file, "--create-organizations", mode)
+				report := s.runImport(1, file, "--create-organizations", "--trust-names", mode)
 				if report.assertFinding(t, "c.csv:3", name); report.countRejected() != 1 || report.Connections[0].Settings["client_id"] != "a" {
 					t.Errorf("%s: %+v", mode, report)
 				}
@@ -81,9 +81,9 @@ func TestImport_makesTeamsGroupsOrRejectsThem(t *testing.T) {
 	connection := func(cells string) string {
 		return writeFile(t, "c.csv", "organization,"+samlHeader+",groups_attribute,jit\nacme,"+samlRow("urn:a")+","+cells)
 	}
-	s.runImport(1, users, connection("g,maybe")).assertCounts(t, "teams", map[string]int{"refused": 1})
+	s.runImport(1, users, connection("g,maybe"), "--trust-names").assertCounts(t, "teams", map[string]int{"refused": 1})
 	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
-		report := s.runImport(0, users, connection("g,true"), mode)
+		report := s.runImport(0, users, connection("g,true"), "--trust-names", mode)
 		report.assertCounts(t, "teams", map[string]int{"created": 1})
 		report.assertFinding(t, "u.csv:2", "the role administrator stays a manual assignment")
 		report.assertFinding(t, "u.csv:3", "a membership is manual")
@@ -94,8 +94,8 @@ func TestImport_makesTeamsGroupsOrRejectsThem(t *testing.T) {
 			t.Errorf("%s is in the groups %v", user.UserName, slices.Collect(o.GroupsOf(user.Number)))
 		}
 	}
-	s.runImport(0, users, connection("g,true")).assertCounts(t, "people", map[string]int{"unchanged": 2})
-	s.runImport(1, users, connection("other,true")).assertFinding(t, "u.csv:2", "does not read groups from")
+	s.runImport(0, users, connection("g,true"), "--trust-names").assertCounts(t, "people", map[string]int{"unchanged": 2})
+	s.runImport(1, users, connection("other,true"), "--trust-names").assertFinding(t, "u.csv:2", "does not read groups from")
 	s.importTable(0, "email,team ann@,Legal").assertFinding(t, "t.csv:2", "no sign-in ends it")
 }
 
@@ -107,7 +107,7 @@ func TestImport_takesTheEntityIDFromTheMetadata(t *testing.T) {
 	t.Cleanup(server.Close)
 	s := newShell(t, func(p *services.Parts) { p.Dev = true })
 	connections := writeFile(t, "c.csv", "organizationName,idpMetadataUrl,emailAttribute\nacme,"+server.URL+",mail\n")
-	users := writeFile(t, "u.csv", "organization,email,idp_entity_id,subject\nacme,ann@acme.example,urn:a,1\n")
+	users := writeFile(t, "u.csv", "organization,email,email_verified,idp_entity_id,subject\nacme,ann@acme.example,true,urn:a,1\n")
 	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
 		s.runImport(0, users, connections, "--create-organizations", mode).assertCounts(t, "connections", map[string]int{"created": 1})
 	}

@@ -32,7 +32,9 @@ func newEntityIDFinder(ctx context.Context, c *client) func(api.ImportOrganizati
 
 // fetchEntityID has the region read the metadata in a dry run. A customer chose the URL, so it is not fetched from the operator's network.
 func fetchEntityID(ctx context.Context, c *client, o api.ImportOrganization, metadata api.SAMLRegistration) (string, error) {
-	part := map[string]any{"dry_run": true, "organization": o, "connections": []any{map[string]any{"saml": metadata, "enabled": false}}}
+	part := map[string]any{
+		"dry_run": true, "trust_names": true, "organization": o, "connections": []any{map[string]any{"saml": metadata, "enabled": false}},
+	}
 	var out api.ImportOutcomes
 	if err := c.call(ctx, api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out); err != nil {
 		return "", err

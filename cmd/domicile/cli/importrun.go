@@ -33,7 +33,11 @@ type importRun struct {
 	client   *client
 	counted  map[*importfile.Source]bool
 	reported map[importfile.Finding]bool
-	leavers  leaverRows
+	flags    *importFlags
+
+	leavers       leaverRows
+	activeLeavers []activeLeaver
+	importedRows  map[string][]*importfile.Person // by user ID
 
 	rehearsal rehearsal
 
@@ -41,13 +45,15 @@ type importRun struct {
 	lastProgress          time.Time // when progress was last printed
 }
 
-func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, dryRun bool) error {
+func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, flags *importFlags) error {
 	r := &importRun{
 		cmd:          cmd,
 		client:       c,
+		flags:        flags,
 		counted:      make(map[*importfile.Source]bool),
 		reported:     make(map[importfile.Finding]bool),
 		leavers:      make(leaverRows),
+		importedRows: make(map[string][]*importfile.Person),
 		rehearsal:    newRehearsal(),
 		lastProgress: time.Now(),
 	}
@@ -55,7 +61,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 		return err
 	}
 	r.importReport = importReport{
-		DryRun: dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...),
+		DryRun: flags.dryRun, Counts: make(map[string]map[string]int), Findings: append([]importfile.Finding{}, plan.Findings...),
 	}
 	for _, o := range plan.Organizations {
 		r.totalUsers += len(o.People)
@@ -70,13 +76,14 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 			break
 		}
 	}
+	r.reportActiveLeavers()
 	return errors.Join(r.printReport(t), cmp.Or(runErr, r.rejectionError()))
 }
 
 // sendPart sends one part of the import. A part without teams or users represents a single row, so if the API finds such a
 // part invalid, sendPart marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
-	part.DryRun = part.DryRun || r.DryRun
+	part.DryRun, part.TrustNames, part.Regrant = part.DryRun || r.DryRun, part.TrustNames || r.flags.trustNames, r.flags.regrant
 	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
@@ -156,6 +163,7 @@ func (r *importRun) importRows(part *importfile.Part) error {
 	}
 	for i, person := range part.SourcePeople {
 		r.recordOutcome("people", &person.Source, out.People[i])
+		r.importedRows[out.People[i].ID] = append(r.importedRows[out.People[i].ID], person)
 	}
 	r.reportProgress(len(part.People))
 	return nil
@@ -164,7 +172,8 @@ func (r *importRun) importRows(part *importfile.Part) error {
 // recordOutcome records the outcome of a row. A row that appears in several parts is counted once.
 func (r *importRun) recordOutcome(kind string, row *importfile.Source, outcome api.ImportOutcome) {
 	for _, note := range outcome.Notes {
-		r.addFinding(importfile.Finding{Source: *row, Refused: outcome.Outcome == api.ImportRefused, InDoubt: outcome.InDoubt, Reason: note})
+		isRefused := outcome.Outcome == api.ImportRefused || strings.HasSuffix(note, api.ImportNeedsRegrant)
+		r.addFinding(importfile.Finding{Source: *row, Refused: isRefused, InDoubt: outcome.InDoubt, Reason: note})
 	}
 	if r.counted[row] {
 		return
