@@ -31,8 +31,8 @@ func (r Replay) Apply(entry state.AppliedEntry) error {
 func (r Replay) View() *state.View { return r.fsm.state.Publish() }
 
 // WithoutAgentGrants returns a copy of a view in which all agent grants have ended, with the usual events, and so have all named
-// console links. It returns the view itself if there are none. A restored region would otherwise accept revoked grants for months, and
-// let staff who have left back in.
+// console links and the keys that they created. It returns the view itself if there are none. A restored region would otherwise accept
+// revoked grants for months, and let staff who have left back in.
 func WithoutAgentGrants(view *state.View) *state.View {
 	return withoutSessions(view, slices.Collect(view.AgentGrants()))
 }
@@ -47,19 +47,30 @@ func WithoutSessions(view *state.View) *state.View {
 }
 
 func withoutSessions(view *state.View, sessions []*directory.Session) *state.View {
-	links := slices.DeleteFunc(slices.Collect(view.KeysOf("")), func(k *directory.Key) bool { return !k.IsNamedLink() })
-	if len(sessions)+len(links) == 0 {
+	keys := findKeysOfStaff(view)
+	if len(sessions)+len(keys) == 0 {
 		return view
 	}
 	fork := view.Fork()
-	for _, link := range links {
-		state.Keys.Delete(fork, link)
+	for _, key := range keys {
+		state.Keys.Delete(fork, key)
 	}
 	for _, session := range sessions {
 		fork.DeleteSession(session)
 	}
 	feed.EmitExpired(fork)
 	return fork.Publish()
+}
+
+// findKeysOfStaff returns the named console links and their descendants, which a revocation by name finds only through the link.
+func findKeysOfStaff(view *state.View) []*directory.Key {
+	isNamedLink := func(actor string) bool {
+		key, ok := view.KeyByActor("", actor)
+		return ok && key.IsNamedLink()
+	}
+	return slices.DeleteFunc(slices.Collect(view.AllKeys()), func(key *directory.Key) bool {
+		return !key.IsNamedLink() && !slices.ContainsFunc(view.CreatorsOf(key), isNamedLink)
+	})
 }
 
 // WithoutErased returns a copy of a view in which the operator has erased the selected users, and their number. It erases them even
