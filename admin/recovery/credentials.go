@@ -9,12 +9,16 @@ import (
 	"domicile/fsm/state"
 )
 
-const reasonClientSecrets = "this client or its secret was revoked. It returns with its secrets from the backup, even those revoked or replaced since"
+const (
+	reasonRevoked       = "this credential was revoked or replaced"
+	reasonClientSecrets = "this client or its secret was revoked. It returns with its secrets from the backup, even those revoked or replaced since"
+	reasonKeyMayBeStale = "this API key was revoked or replaced. If it was adopted since the backup, it returns with its former holder and secret"
+	reasonKeyAdopted    = "this API key was adopted since the backup, which has its former holder and secret; restore it from a later time"
+)
 
 // restoreCredentials plans the steps that restore revoked API keys, SCIM tokens and OAuth clients. Each credential is
 // restored only if it is explicitly selected.
 func (p *planner) restoreCredentials() {
-	const reason = "this credential was revoked or replaced"
 	id, at := p.now.Record().ID, p.now.region.Timestamp()
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
@@ -30,7 +34,7 @@ func (p *planner) restoreCredentials() {
 	for old := range p.then.MachineClients() {
 		if _, exists := p.now.MachineClient(old.ID); !exists {
 			create := &command.CreateMachineClient{ID: old.ID, MachineClientFields: old.MachineClientFields}
-			p.applyStep(newStep(changeRestore, old.ID, old.Name, create).requireOptIn(reason))
+			p.applyStep(newStep(changeRestore, old.ID, old.Name, create).requireOptIn(reasonRevoked))
 		}
 	}
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
@@ -38,16 +42,32 @@ func (p *planner) restoreCredentials() {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
 				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Creator: old.Creator,
 			}}}
-			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reason))
+			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reasonRevoked))
 		}
 	}
 	for old := range p.then.region.KeysOf(id) {
 		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
-			p.applyStep(newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
-				ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old),
-			}).requireOptIn(reason))
+			p.restoreKey(old)
 		}
 	}
+}
+
+// restoreKey never undoes an adoption that the audit log shows. The key's program has the new secret, and only the former holder would
+// gain from the old one.
+func (p *planner) restoreKey(old *directory.Key) {
+	s := newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
+		ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old),
+	})
+	switch {
+	case p.wasAdoptedSinceBackup(old):
+		s.payload, s.Reason = nil, reasonKeyAdopted
+	case p.isAuditCompleteSinceBackup():
+		s = s.requireOptIn(reasonRevoked)
+	default:
+		s = s.requireOptIn(reasonKeyMayBeStale)
+		s.remark = reasonKeyMayBeStale
+	}
+	p.applyStep(s)
 }
 
 func (p *planner) removeCredentials() {
@@ -118,7 +138,7 @@ func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, 
 		return isKey && (revoked[name] || mayBeRevoked)
 	}
 	for key := range fork.KeysOf(id) {
-		if isRevoked(key.Actor) || slices.ContainsFunc(key.Creators, isRevoked) {
+		if slices.ContainsFunc(fork.CreatorsOf(key), isRevoked) {
 			keys = append(keys, key)
 		}
 	}

@@ -80,6 +80,15 @@ func (p *planner) wasOnlyDeleted(old *directory.Webhook) (isDeleted bool) {
 	return isDeleted && p.isAuditCompleteSinceBackup()
 }
 
+func (p *planner) wasAdoptedSinceBackup(key *directory.Key) bool {
+	for row := range p.auditRowsSinceBackup(string(key.ID)) {
+		if row.Event == "key.adopted" && row.Subject == string(key.ID) {
+			return true
+		}
+	}
+	return false
+}
+
 // findManuallyActivatedUsers returns the users who were activated manually since the backup. It omits users whom the
 // identity provider activated afterward.
 func (p *planner) findManuallyActivatedUsers() map[directory.ResourceID]bool {

@@ -22,8 +22,8 @@ func (t *transition) checkKeysAndLinks() {
 		switch {
 		case t.action.operation == do.AdoptOrganizationKey.ID && t.response.isSuccess() && t.response.decodeJSON().id() == c.id:
 			t.recordAdoption(c)
-		case c.isAdopted && (t.deletedWithoutCopy || t.before.findResource(c.kind, c.id) == nil):
-			c.id = "" // A backup has brought the key back, perhaps with its holder and secret from before the adoption.
+		case c.isAdopted && t.warnsOfFormerHolder(c.id):
+			c.id = "" // The audit log has a gap, so the key may be back with its holder and secret from before the adoption.
 			continue
 		}
 		// A link's cookie lasts only hours, so the link itself is opened too.
@@ -37,6 +37,13 @@ func (t *transition) checkKeysAndLinks() {
 			t.fail(availability, "a "+c.kind+" is refused although its holder has access", "%s of %s", c.name, t.names[c.user])
 		}
 	}
+}
+
+// warnsOfFormerHolder reports whether a restore has brought a key back with a warning that it cannot rule out an adoption.
+func (t *transition) warnsOfFormerHolder(key string) bool {
+	return t.action.operation == do.RecoverOrganization.ID && slices.ContainsFunc(t.response.decodeJSON().getObjects("steps"), func(step object) bool {
+		return step.id() == key && step["outcome"] == "done" && strings.Contains(step.getString("why"), "former holder")
+	})
 }
 
 func (t *transition) isAccepted(by *actor) bool {
