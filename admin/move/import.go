@@ -146,6 +146,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 			clusterName(&move.Other))
 	case created <= tombstone.Deleted, x.Frozen != 0 && created <= tombstone.Discarded:
 		return conflictErrorf("the archive is out of date because the organization was deleted in this cluster or its move was discarded; " + startOverHint)
+	case !x.OfCopy:
+		return s.checkNoKeyOfTestCopy(view, id)
 	}
 	return nil
 }
