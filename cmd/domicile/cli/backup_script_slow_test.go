@@ -44,6 +44,7 @@ func TestDocumentedScript_listsRevocationsSinceBackup(t *testing.T) {
 	s.run("token", "revoke", "acme", token, "--yes")
 	s.run("scim-client", "delete", "acme", client, "--yes")
 	s.run("key", "revoke", key, "--yes")
+	s.run("key", "adopt", orgKey, "--of", "acme")
 	s.run("key", "revoke", orgKey, "--of", "acme", "--yes")
 	s.run("user", "block", "acme", ann)
 	s.ledger.MustApply(directory.OrganizationID(acme), &command.ConfirmUser{ID: directory.ResourceID(bob), NewID: "new-hire"})
@@ -68,7 +69,7 @@ func TestDocumentedScript_listsRevocationsSinceBackup(t *testing.T) {
 	}
 	want := []string{
 		"token.revoked " + acme + " " + token, "client.deleted " + acme + " " + client,
-		"key.deleted " + acme + " " + orgKey, "user.blocked " + acme + " " + ann,
+		"key.adopted " + acme + " " + orgKey, "key.deleted " + acme + " " + orgKey, "user.blocked " + acme + " " + ann,
 		"user.replaced " + acme + " took the place of " + bob, "key.deleted region " + key,
 	}
 	if err != nil || !slices.Equal(got, want) {
