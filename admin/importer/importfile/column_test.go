@@ -264,7 +264,7 @@ func TestTable_inactiveMembershipNeitherGrantsTeamNorDeactivatesUser(t *testing.
 }
 
 func TestTable_inactiveMembershipKeepsSignInRestrictions(t *testing.T) {
-	const users = "id,email,email_verified\n1,a@a.example,yes\n"
+	const users = "id,email\n1,a@a.example\n"
 	for want, memberships := range map[string]string{
 		`"email_unverified":true`: "user_id,team,team_role,role,status,email_verified\n1,Sales,,owner,inactive,no\n",
 		`"provider_only":true`:    "user_id,team,status,issuer,client_id,subject\n1,Sales,inactive,https://idp.example,app,ann\n",

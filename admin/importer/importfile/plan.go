@@ -154,9 +154,6 @@ func Read(files []File, options Options) (*Plan, error) {
 		return nil, err
 	}
 	for _, o := range p.Organizations {
-		if err := o.checkVerificationIsStated(); err != nil {
-			return nil, err
-		}
 		p.rejectUnverifiedDuplicates(o)
 		p.applyInactiveRows(o)
 		p.finishConnections(o)
@@ -448,19 +445,6 @@ func (p *Person) deactivate() {
 }
 
 func (p *Person) isUnverified() bool { return p.EmailUnverified != nil && *p.EmailUnverified }
-
-// checkVerificationIsStated returns an error if a table links an account to an email address that anyone may have entered. Without
-// a linked account, only the address's owner can sign in as the user. An address with a SCIM ID is from the identity provider.
-func (o *Organization) checkVerificationIsStated() error {
-	for _, person := range o.People {
-		isLinkedByTable := len(person.connections) > 0 && len(person.Accounts) > 0
-		if isLinkedByTable && person.address != "" && person.SCIMID == "" && person.EmailUnverified == nil {
-			return fmt.Errorf("%s links an account to an email address, but does not say whether that address is verified. "+
-				"Add the column email_verified or, if users could not enter unverified addresses, pass --trust-emails", person.Location)
-		}
-	}
-	return nil
-}
 
 // rejectUnverifiedDuplicates removes each person whose unverified email address is already taken by another person. A
 // person with a verified email address takes precedence, regardless of row order.

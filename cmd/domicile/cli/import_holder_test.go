@@ -13,9 +13,6 @@ func (s *shell) importTable(code int, tables ...string) importResult {
 		text := strings.NewReplacer(" ", "\n", "@", "@acme.example", "ID", "00u1a2b3c4d5e6f7g8h",
 			"ACCOUNT", samlHeader+",subject", "SAML", samlRow("urn:a")).Replace(table)
 		args = append(args, writeFile(s.t, "t.csv", text+"\n"))
-		if strings.Contains(text, "subject") && !strings.Contains(text, "email_verified") {
-			args = append(args, "--trust-emails")
-		}
 	}
 	return s.runImport(code, args...)
 }
