@@ -65,6 +65,9 @@ func (tx *txn) checkSignInLink(
 	_, linked := o.Link(cmd.Connection, cmd.Issuer, cmd.Subject)
 	continued, continues := o.Link(cmd.Connection, cmd.Issuer, update.Continues)
 	isNewAccount := !linked && !continues
+	if isNewAccount && tx.reliesOnEndedLink(o, cmd) {
+		return directory.Errorf(directory.KindForbidden, "connection", "the connection changed during the sign-in")
+	}
 	takesUserOfOtherConnection := tx.state.Level() >= levels.V0_41 && isNewAccount && o.BelongsToOtherConnection(user, connection)
 	continuesLinkOfOtherUser := continues && continued.User != user.ID
 	if takesUserOfOtherConnection || continuesLinkOfOtherUser {

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -50,6 +51,22 @@ func findKeptLink(o *state.Organization, connection directory.ConnectionID, list
 		return nil
 	}
 	return link
+}
+
+// reliesOnEndedLink reports whether the service recognized an account by a link, and the user has been unlinked since. Such a sign-in
+// would bring the link back.
+func (tx *txn) reliesOnEndedLink(o *state.Organization, cmd *command.OpenSession) bool {
+	if tx.state.Level() < levels.V0_43 || cmd.Rule != directory.RuleKnownAccount {
+		return false
+	}
+	for link := range o.LinksOf(cmd.User) {
+		if link.Issuer == cmd.Issuer {
+			return false
+		}
+	}
+	retired := slices.DeleteFunc(o.RetiredLinksOf(cmd.User), func(r *directory.RetiredLink) bool { return r.Issuer != cmd.Issuer })
+	stillIdentifies := func(r *directory.RetiredLink) bool { return !r.IsContradicted() }
+	return len(retired) > 0 && !slices.ContainsFunc(retired, stillIdentifies)
 }
 
 // joinStepsOfEarlierBatches adds users to the steps in which earlier batches have recorded the same loss, and returns the other
