@@ -66,6 +66,9 @@ func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 	if o, ok := body.(schema.Object); ok && row.Name == "" && r.kind < kinds {
 		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
+	if r.kind == Users {
+		row.Name = toErasableName(row.Name)
+	}
 	if scimErr.Status == statusNotFound {
 		r.nameHiddenUser(&row)
 	}
@@ -76,6 +79,15 @@ func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 	}
 	row.Document = t.encodeRedactedJSON(body)
 	return row
+}
+
+// toErasableName case-folds a user name that an erasure could otherwise miss. The ledger knows each user's folded name, but can itself
+// fold only ASCII letters.
+func toErasableName(name string) string {
+	if key := directory.Fold(name); key != directory.LowerASCII(name) {
+		return key
+	}
+	return name
 }
 
 // nameHiddenUser tells the owners why a user whom they know was not found. The response says only that the ID does not exist, because

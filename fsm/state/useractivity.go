@@ -57,8 +57,10 @@ func (o *Organization) AuditRowsAbout(user *directory.User) iter.Seq[*directory.
 // create the user, is matched by user name.
 func (o *Organization) SyncFailuresOf(user *directory.User) iter.Seq[*directory.SyncRow] {
 	scimID := directory.ResourceID(o.SCIMID(user.ID))
-	q := LogQuery{Keys: []LogKey{nameKey(string(user.ID)), nameKey(string(scimID)), nameKey(user.UserName)}}
+	q := LogQuery{Keys: []LogKey{nameKey(string(user.ID)), nameKey(string(scimID)), nameKey(user.UserName), nameKey(user.UserNameKey)}}
 	return o.sync.withPayloads(collections.Filter(syncFormat.OldestFirst(q, o.sync.logs[directory.SyncFailed]), func(row *directory.SyncRow) bool {
-		return row.Resource == "User" && (row.ID == user.ID || row.ID != "" && row.ID == scimID || row.ID == "" && row.Name == user.UserName)
+		hasID := row.ID == user.ID || row.ID != "" && row.ID == scimID
+		hasName := row.ID == "" && (row.Name == user.UserName || row.Name == user.UserNameKey)
+		return row.Resource == "User" && (hasID || hasName)
 	}))
 }
