@@ -49,7 +49,7 @@ func newConnectionCommand() *cobra.Command {
 		newConnectionAlgorithmCommand(res),
 		newShowCommand(resource[api.SAMLSetup]{target: t}, "saml-setup", do.GetSAMLSetup,
 			"Show the entity ID and URLs to enter at a SAML identity provider"),
-		newShowCommand(res, "update-metadata", do.UpdateSAMLMetadata, "Update the certificates of a SAML identity provider"),
+		newUpdateMetadataCommand(res),
 		newShowCommand(res, "rotate-key", do.RotateSAMLKey, "Replace our key for a SAML connection and keep the previous one"),
 		newShowCommand(res, "legacy", do.UpdateLegacy, "Keep the entity ID, URL or key of the system that a connection replaces"),
 		newShowCommand(res, "enable", do.EnableConnection, ""),
@@ -116,7 +116,7 @@ func newConnectionSetCommand(res resource[api.Connection]) *cobra.Command {
 	id := cmd.Flags().String("id", "",
 		"ID of the connection to replace (default: look it up by issuer and client ID, or create a new connection)")
 	disabled := cmd.Flags().Bool("disabled", false, "save the connection, but do not allow sign-in through it")
-	addRematchFlag(cmd)
+	addYesFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !namesProvider(cmd) {
 			return UsageErrorf("--issuer and --client-id are required, unless you specify a SAML identity provider. " +

@@ -29,7 +29,7 @@ func newConnectionUpdateCommand(res resource[api.Connection]) *cobra.Command {
 		flag.Usage = defaultInUsage.ReplaceAllString(flag.Usage, "")
 	}
 	clearExpiry := cmd.Flags().Bool("clear-secret-expiry", false, "remove the expiration date of the client secret or certificate")
-	addRematchFlag(cmd)
+	addYesFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		body, err := fields.buildBody(cmd)
 		switch {
@@ -52,7 +52,7 @@ func newConnectionUpdateCommand(res resource[api.Connection]) *cobra.Command {
 		if list := listUnspecifiedChanges(cmd, fields, preview.Changes); list != "" {
 			cmd.PrintErr("These settings change as a result:\n", list)
 		}
-		if err := confirmConnectionChange(cmd, args[1], preview); err != nil {
+		if err := res.target.confirmConnectionChange(cmd, args, body["saml"], preview); err != nil {
 			return err
 		}
 		return res.runAndPrint(cmd, api.Do.UpdateConnection.Spec, args, body)
@@ -91,7 +91,7 @@ func (t *target) reviewReplacement(cmd *cobra.Command, fields fieldFlags, args [
 		cmd.PrintErr("Warning: this replaces the whole connection, and resets or changes these settings:\n", list,
 			"To change only some settings, use 'domicile connection update'.\n")
 	}
-	return confirmConnectionChange(cmd, args[1], preview)
+	return t.confirmConnectionChange(cmd, args, body["saml"], preview)
 }
 
 // otherConnectionFlags names the flags that set a field without being declared in its tag.
@@ -107,32 +107,4 @@ func listUnspecifiedChanges(cmd *cobra.Command, fields fieldFlags, changes []api
 		}
 	}
 	return list.String()
-}
-
-func addRematchFlag(cmd *cobra.Command) {
-	cmd.Flags().Bool("yes", false, "do not ask for confirmation before users are matched again, or gain or lose groups")
-}
-
-// confirmConnectionChange warns if a change affects how users are matched, or who gets groups. It asks only on a terminal, so that scripts keep working.
-func confirmConnectionChange(cmd *cobra.Command, id string, preview api.ConnectionPreview) error {
-	const risk = "Users are matched again at their next sign-in, and those who cannot be matched are refused or held."
-	for _, line := range describeSCIMUsersPreview(preview.SCIMUsers) {
-		cmd.PrintErrln("Warning:", sanitize(line)+".")
-	}
-	switch {
-	case preview.UnlinksAccounts:
-		cmd.PrintErrln("Warning: this change ends the connection's sessions and unlinks its accounts.", risk)
-	case preview.MovesUsers:
-		cmd.PrintErrln("Warning: this change moves a domain from one connection to another.", risk)
-	case len(preview.DroppedDomains) == 0 && preview.SCIMUsers == nil:
-		return nil
-	}
-	if len(preview.DroppedDomains) > 0 {
-		cmd.PrintErrf("Warning: no connection will be trusted for %s, so users there can be refused. --domain replaces the whole list.\n",
-			strings.Join(preview.DroppedDomains, ", "))
-	}
-	if yes, _ := cmd.Flags().GetBool("yes"); yes || !isInteractive(cmd) {
-		return nil
-	}
-	return promptYesNo(cmd, "Change connection "+id+"?")
 }

@@ -70,7 +70,7 @@ func TestConnectionUpdate_keepsTheOtherSettingsOfOpenIDConnect(t *testing.T) {
 func TestConnectionSet_listsWhatItResetsOnStandardError(t *testing.T) {
 	t.Parallel()
 	s, set := newSAMLShell(t)
-	set = append(set, "--just-in-time", "-o", "json")
+	set = append(set, "--just-in-time", "--yes", "-o", "json")
 	stdout, stderr := s.runWithSeparateOutputs(set...)
 	var got api.Connection
 	if err := json.Unmarshal([]byte(stdout), &got); err != nil || got.SAML.SignRequests {
@@ -98,8 +98,8 @@ func TestConnectionCommands_askBeforeUsersAreMatchedAgain(t *testing.T) {
 			}
 		}
 	}
-	if _, stderr := s.runWithSeparateOutputs("connection", "update", "acme", "--saml-id-attribute", ""); !strings.Contains(stderr, "matched again") {
-		t.Errorf("without a terminal, the warning is %q", stderr)
+	if _, stderr := s.runWithSeparateOutputs("connection", "update", "acme", "--saml-id-attribute", "", "--yes"); !strings.Contains(stderr, "matched again") {
+		t.Errorf("with --yes, the warning is %q", stderr)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestConnectionUpdate_warnsIfADomainLosesItsConnection(t *testing.T) {
 	if _, stderr := s.runWithSeparateOutputs("connection", "update", "acme", "--domain", "acme.example"); stderr != "" {
 		t.Errorf("naming the only domain warns: %s", stderr)
 	}
-	_, stderr := s.runWithSeparateOutputs("connection", "update", "acme", "--domain", "acne.example")
+	_, stderr := s.runWithSeparateOutputs("connection", "update", "acme", "--domain", "acne.example", "--yes")
 	if !strings.Contains(stderr, "no connection will be trusted for acme.example") {
 		t.Errorf("a mistyped domain gives the warning %q", stderr)
 	}

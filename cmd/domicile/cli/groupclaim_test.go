@@ -39,8 +39,8 @@ func TestGroupFlags_previewTheGroupsOfSCIMUsers(t *testing.T) {
 	if out := s.run("request", "edit", "acme", request.ID, "--just-in-time"); !strings.Contains(out, "leave the connection's groups at once") {
 		t.Errorf("after an unrelated edit:\n%s", out)
 	}
-	s.run("connection", "update", "acme", "--groups-scim-users", "false")
-	if _, warning := s.runWithSeparateOutputs("connection", "update", "acme", "--groups-scim-users", "true"); !strings.Contains(warning, "appears twice") {
+	s.run("connection", "update", "acme", "--groups-scim-users", "false", "--yes")
+	if _, warning := s.runWithSeparateOutputs("connection", "update", "acme", "--groups-scim-users", "true", "--yes"); !strings.Contains(warning, "appears twice") {
 		t.Errorf("the warning is %q", warning)
 	}
 }

@@ -12,6 +12,19 @@ import (
 	"domicile/internal/saml"
 )
 
+func newUpdateMetadataCommand(res resource[api.Connection]) *cobra.Command {
+	update := api.Do.UpdateSAMLMetadata.Spec
+	run := func(cmd *cobra.Command, args []string, in any) error {
+		if err := res.target.confirmConnectionChange(cmd, args, in, api.ConnectionPreview{}); err != nil {
+			return err
+		}
+		return res.runAndPrint(cmd, update, args, in)
+	}
+	cmd := newOperationCommand("update-metadata", update, "", run)
+	addYesFlag(cmd)
+	return cmd
+}
+
 // namesProvider reports whether the flags describe an identity provider for either protocol.
 func namesProvider(cmd *cobra.Command) bool {
 	isSet := func(flag string) bool { return cmd.Flag(flag).Value.String() != "" }

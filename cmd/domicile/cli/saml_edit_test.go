@@ -51,7 +51,7 @@ func TestUpdateMetadata_warnsUnlessItKeepsTheCertificate(t *testing.T) {
 	s.runJSON(&connection, "connection", "set", "acme", "--saml-entity-id", "urn:example:idp", "--saml-sso-url", "https://localhost/sso",
 		"--saml-certificate-file", old)
 	const warning = "removes a signing certificate"
-	if out := s.run("connection", "update-metadata", "acme", connection.ID, "--certificate-file", next); !strings.Contains(out, warning) {
+	if out := s.run("connection", "update-metadata", "acme", connection.ID, "--certificate-file", next, "--yes"); !strings.Contains(out, warning) {
 		t.Errorf("the replacement has no warning:\n%s", out)
 	}
 	if out := s.run("connection", "update-metadata", "acme", connection.ID, "--certificate-file", old, "--keep-certificates"); strings.Contains(out, warning) {

@@ -157,7 +157,7 @@ func TestConnectionSet_doesNotReplaceAnotherApplicationOfTheSameProvider(t *test
 	s.runJSON(&first, setFromFile("--domain", "acme.example")...)
 	idp.Change(func(s *samltest.Settings) { s.Keys = []*samltest.Key{samltest.OtherKey()} })
 	s.assertError(2, "other certificates and domains", setFromFile("--domain", "sister.example")...)
-	if s.runJSON(&renewed, setFromFile("--domain", "acme.example")...); renewed.ID != first.ID {
+	if s.runJSON(&renewed, setFromFile("--domain", "acme.example", "--yes")...); renewed.ID != first.ID {
 		t.Error("a new certificate for the same domain created a connection")
 	}
 	requireRows(t, s.run("connection", "set", "acme", "--saml-metadata-url", idp.Settings().URL+samltest.PathMetadata,
