@@ -608,6 +608,10 @@ func checkStepAllowed(
 	if (advances || step == directory.StepEnable) && view.IsRequestOutdated(o, request) {
 		return directory.OutdatedRequestError()
 	}
+	if step == directory.StepEnable && o.IsRequestSuperseded(request) {
+		return directory.Errorf(directory.KindConflict, "state",
+			"another request has replaced this one. Enable the connection itself, or create a new request to return to these settings")
+	}
 	if advances {
 		wanted := request.ToConnection()
 		wanted.Enabled = request.Enables(active)
@@ -626,9 +630,7 @@ func checkStepAllowed(
 	if err := checkPlanAllowsSignIn(view, o, ""); err != nil {
 		return err
 	}
-	// Enabling a request that was not superseded leaves the connection's client and secret as they are.
-	appliesSettings := advances || o.IsRequestSuperseded(request)
-	if appliesSettings && secretStateAfterActivation(request, active) == secretMissing {
+	if advances && secretStateAfterActivation(request, active) == secretMissing {
 		return directory.Errorf(directory.KindInvalid, "client_secret",
 			"the connection request is missing a client secret; edit the request to add one")
 	}

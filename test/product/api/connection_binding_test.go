@@ -27,9 +27,7 @@ func TestConnectionRequest_enablingNeverGivesSuccessorTheSettingsOfItsPredecesso
 			renamed := o.request(id, `"name":"Staff"`, "submit", "approve", "activate")
 			o.request(id, o.samlProvider("urn:second")+`,"name":"Second"`, "submit", "approve", "activate")
 			o.wantOutdated(earlier, "enable")
-			if o.advance(renamed, "enable"); o.stored(id).Name != "Staff" || o.stored(id).Issuer != "urn:second" {
-				t.Errorf("enabling a request for a name gives %+v", o.stored(id))
-			}
+			o.wantReplaced(renamed)
 		})
 	}
 }

@@ -324,9 +324,6 @@ func TestConnectionRequest_enablingNeverBringsBackProvider(t *testing.T) {
 	first := o.request("", o.samlProvider("urn:first")+`,"name":"First"`, "submit", "approve", "activate")
 	id := first.Connection
 	o.request(id, `"name":"Second"`, "submit", "approve", "activate")
-	if o.advance(first, "enable"); o.stored(id).Name != "First" {
-		t.Errorf("enabling an earlier request for the same provider gives %+v", o.stored(id))
-	}
 	last := o.request(id, o.samlProvider("urn:second"), "submit", "approve", "activate")
 	o.wantOutdated(first, "enable")
 

@@ -1,0 +1,35 @@
+package api_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"domicile/fsm/levels"
+	"domicile/internal/api"
+	"domicile/test/product/regiontest"
+)
+
+// wantReplaced checks that a request cannot be enabled, and that the attempt leaves its connection as it is.
+func (o *lifecycleOrg) wantReplaced(r api.ConnectionRequest) {
+	o.T.Helper()
+	before := o.stored(r.Connection).Version
+	got := o.Do(regiontest.AdminRequest{Method: "POST", Path: o.Path + "/connection-requests/" + r.ID + "/enable", Body: "{}"})
+	if got.Status != http.StatusConflict || !strings.Contains(got.Body, "has replaced this one") || o.stored(r.Connection).Version != before {
+		o.T.Fatalf("%d\n%s", got.Status, got.Body)
+	}
+}
+
+func TestConnectionRequest_enablingNeverBringsBackEarlierSettings(t *testing.T) {
+	t.Parallel()
+	o := newLifecycleOrg(t, levels.Max)
+	march := o.request("", o.samlProvider("urn:first"), "submit", "approve", "activate")
+	june := o.request(march.Connection, `"just_in_time":false`, "submit", "approve", "activate")
+	o.wantReplaced(march)
+
+	o.advance(june, "disable")
+	o.advance(march, "enable")
+	if c := o.stored(march.Connection); !c.Enabled || c.JustInTime {
+		t.Errorf("enabling the disabled connection gives %+v", c)
+	}
+}
