@@ -2,9 +2,11 @@ package admin
 
 import (
 	"context"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/idp"
 )
@@ -36,11 +38,47 @@ func (s *Service) startReplacement(ctx context.Context, call api.Call, in api.Ne
 	return s.getReplacement(ctx, call, api.None{})
 }
 
-func (s *Service) startHandover(ctx context.Context, call api.Call, _ api.None) (api.Replacement, error) {
-	if _, err := s.Propose(ctx, call, new(command.StartHandover)); err != nil {
+func (s *Service) startHandover(ctx context.Context, call api.Call, in api.Handover) (api.Replacement, error) {
+	view, o, err := s.ReadOrganization(ctx, call)
+	if err == nil && !in.KeepCredentials {
+		err = checkOldCredentialsAreRevoked(o, view.Timestamp())
+	}
+	if err == nil {
+		_, err = s.Propose(ctx, call, new(command.StartHandover))
+	}
+	if err != nil {
 		return api.Replacement{}, err
 	}
 	return s.getReplacement(ctx, call, api.None{})
+}
+
+// checkOldCredentialsAreRevoked keeps the old identity provider from claiming users whom the new one would never deactivate. It passes
+// if no handover is due, so that nobody is advised to revoke a credential before the switch.
+func checkOldCredentialsAreRevoked(o *state.Organization, now directory.Time) error {
+	r, ok := o.Replacement()
+	if !ok || r.HandoverStarted != 0 {
+		return nil
+	}
+	if connection, ok := o.Connection(r.Former.Connection); !ok || !r.IsSwitched(connection) {
+		return nil
+	}
+	var old []string
+	for token := range o.TokensOf(directory.TokenBearer, "") {
+		if token.Created <= r.Started && !token.Expired(now) {
+			old = append(old, string(token.ID))
+		}
+	}
+	for client := range o.SCIMClients() {
+		if client.Created <= r.Started {
+			old = append(old, string(client.ID))
+		}
+	}
+	if len(old) == 0 {
+		return nil
+	}
+	return directory.Errorf(directory.KindConflict, "keep_credentials",
+		"these SCIM credentials are older than the replacement: %s. Revoke those of the old identity provider, and set keep_credentials if others must stay",
+		strings.Join(old, ", "))
 }
 
 func (s *Service) endReplacement(ctx context.Context, call api.Call, _ api.None) (api.None, error) {

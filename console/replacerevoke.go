@@ -62,7 +62,7 @@ func stopOldSync(req *Request, f *setupFlow) (Result, error) {
 			return Result{}, err
 		}
 	}
-	_, err := runOp(req, api.Do.StartHandover, api.None{})
+	_, err := runOp(req, api.Do.StartHandover, api.Handover{KeepCredentials: true}) // The confirmation has named those that stay.
 	return done, err
 }
 

@@ -162,7 +162,7 @@ func checkOperation(t *testing.T, path, method string, op map[string]any, ids ma
 		"/rotate-secret", "/finish-rotation", "/freeze", "/unfreeze", "{credential}/retire", "/reseal", "/backups",
 		"/allow", "/keep", "/directory-sync/request", "{connection}/enable", "{connection}/disable", "{webhook}/test",
 		"/directory-sync/withdraw", "/directory-sync/activate", "/saml-key", "/google-sync/run",
-		"{user}/block", "{user}/unblock", "/time/repair", "/provider-replacement/handover",
+		"{user}/block", "{user}/unblock", "/time/repair",
 		"/forbid", "/enable-assertions", "/disable-assertions",
 	}, func(suffix string) bool {
 		return strings.HasSuffix(path, suffix) // these actions take no request body

@@ -154,6 +154,7 @@ var schemaDescriptions = map[string]string{
 	"GroupTeam":                 "A mapping that adds a group's members to a team.",
 	"GroupWithoutTeam":          "A group that has no team because it does not match the group filter.",
 	"Guard":                     "Thresholds for the alert that is sent when many users lose access. The owners and the operator receive an email if both thresholds are exceeded within the time window. Losing an account or a group membership counts as losing access. The alert does not block any changes, but you can restore the lost access.",
+	"Handover":                  "The options for handing directory sync over to a new identity provider.",
 	"Health":                    "An organization's unresolved failures.",
 	"HeldAccount":               "What an identity provider has said about a person.",
 	"Hold":                      "A sign-in or a user that waits for an owner to say who the person is.",

@@ -7,7 +7,7 @@ type ReplacementOperations struct {
 	GetReplacement   Operation[None, Replacement]           `call:"GET /organizations/:id/provider-replacement" may:"owner sign-in:read" doc:"Get the replacement of an identity provider that is in progress"`
 	StartReplacement Operation[NewReplacement, Replacement] `call:"PUT /organizations/:id/provider-replacement" may:"owner sign-in:write" doc:"Start to replace a connection's identity provider" is:"refuses=409" more:"Changes nothing for users. Start it before you activate the connection request for the new identity provider. An organization has one replacement at a time; repeating the request changes only the provider."`
 	EndReplacement   Operation[None, None]                  `call:"DELETE /organizations/:id/provider-replacement" may:"owner sign-in:write" doc:"Finish or cancel the replacement of an identity provider" more:"Forgets what the new identity provider has claimed. The connection, its request and all leftovers stay as they are."`
-	StartHandover    Operation[None, Replacement]           `call:"POST /organizations/:id/provider-replacement/handover" may:"owner directory-sync:write" doc:"Start to record what the new identity provider claims" is:"refuses=409" more:"From now on, a user, group or membership is claimed when any SCIM credential looks it up singly or writes it, so revoke the old credential first. The connection must have been switched."`
+	StartHandover    Operation[Handover, Replacement]       `call:"POST /organizations/:id/provider-replacement/handover" may:"owner directory-sync:write" doc:"Start to record what the new identity provider claims" is:"optional-body refuses=409" more:"From now on, a user, group or membership is claimed when any SCIM credential looks it up singly or writes it. The connection must have been switched, and the SCIM credentials from before the replacement must have been revoked."`
 
 	ListLeftovers        Operation[LeftoverQuery, Leftovers] `call:"GET /organizations/:id/provider-replacement/leftovers" may:"owner people:read" doc:"List what the new identity provider has not claimed" is:"refuses=409" more:"Until the identity provider has finished its first full cycle, the list includes what it has yet to send."`
 	RemoveLeftover       Operation[None, None]               `call:"DELETE /organizations/:id/provider-replacement/leftovers/:leftover" may:"owner directory-sync:write" doc:"Remove a user, group or membership that the new identity provider has not claimed" is:"refuses=409" more:"Fails if it has been claimed in the meantime, or if the caller or the last owner would lose the owner role."`
@@ -26,6 +26,11 @@ type Replacement struct {
 	Started         time.Time  `json:"started_at" doc:"When the task began."`
 	Switched        bool       `json:"switched" doc:"Whether the connection has another issuer, client ID or entity ID than when the task began."`
 	HandoverStarted *time.Time `json:"handover_started_at" doc:"Since when claims are recorded. Null until then."`
+}
+
+// Handover holds the options for the start of the handover.
+type Handover struct {
+	KeepCredentials bool `json:"keep_credentials,omitempty" doc:"Whether to start although a SCIM token or OAuth client from before the replacement still works. What it looks up or changes is not listed as a leftover."`
 }
 
 // The kinds of leftovers.

@@ -170,6 +170,6 @@ var sweepWrites = []sweepCycle{
 	newFinalCycle("POST ~/connections/{connection}/reset-links  (for everybody)", `{}`),
 	newFinalCycle(
 		"PATCH ~/connections/{connection}  (another provider, for everybody)", `{"issuer":"{issuer}-other","client_secret":"the other secret"}`,
-		"POST ~/provider-replacement/handover", "",
+		"POST ~/provider-replacement/handover", `{"keep_credentials":true}`,
 	),
 }

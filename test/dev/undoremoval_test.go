@@ -23,7 +23,7 @@ func TestLeftovers_removalOfAFullPageIsUndoneInOneAction(t *testing.T) {
 	callAsOperator(t, o.region, http.MethodPut, o.path+"/provider-replacement", map[string]any{"connection": id, "provider": "entra"}, nil)
 	callAsOperator(t, o.region, http.MethodPatch, o.path+"/connections/"+id,
 		map[string]any{"client_id": "next-" + o.slug, "client_secret": devEnv.IdP.Spare.ClientSecret}, nil)
-	callAsOperator(t, o.region, http.MethodPost, o.path+"/provider-replacement/handover", nil, nil)
+	callAsOperator(t, o.region, http.MethodPost, o.path+"/provider-replacement/handover", api.Handover{KeepCredentials: true}, nil)
 	countActiveUsers := func() int {
 		var counts api.Counts
 		callAsOperator(t, o.region, http.MethodGet, o.path+"/counts", nil, &counts)

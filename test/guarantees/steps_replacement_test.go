@@ -17,7 +17,7 @@ func (sc *stepContext) replaceProviderInTask() {
 	}
 	sc.newSubstep().runOperation(do.StartReplacement.Spec, object{"connection": connection.id(), "provider": "entra"})
 	sc.newSubstep().replaceProvider(connection)
-	if !sc.newSubstep().runOperation(do.StartHandover.Spec, nil).isSuccess() {
+	if !sc.newSubstep().runOperation(do.StartHandover.Spec, object{"keep_credentials": true}).isSuccess() {
 		return
 	}
 	sc.newSubstep().removeClaimedUser()
