@@ -19,8 +19,11 @@ import (
 // later than the state.
 type Ahead struct{ Log, Backups time.Time }
 
+// Last returns the later of the two times.
+func (a Ahead) Last() time.Time { return laterOf(a.Log, a.Backups) }
+
 // FindAhead returns how far the location goes beyond a view. It ignores a log that only records backups, because every backup is
-// followed by such an entry.
+// followed by such an entry. A gap counts, because the missing files may have had any change.
 func (s *Store) FindAhead(ctx context.Context, view *state.View) (ahead Ahead, err error) {
 	backups, err := s.listLaterBackups(ctx, view)
 	if err != nil {
@@ -33,14 +36,15 @@ func (s *Store) FindAhead(ctx context.Context, view *state.View) (ahead Ahead, e
 	if err != nil {
 		return Ahead{}, err
 	}
+	reached := view.Timestamp()
+	isChange := func(e state.AppliedEntry) bool { return e.After.Time > view.Timestamp() && !onlyRecordsBackups(e) }
 	for batch := range slices.Chunk(files, parallelReads) {
 		for _, read := range s.readLogFiles(ctx, batch) {
-			if read.err != nil || slices.ContainsFunc(read.Entries, func(e state.AppliedEntry) bool {
-				return e.After.Time > view.Timestamp() && !onlyRecordsBackups(e)
-			}) {
+			if isAfterGap := read.err != nil || read.From.Time > reached; isAfterGap || slices.ContainsFunc(read.Entries, isChange) {
 				ahead.Log = files[len(files)-1].time.UTC()
 				return ahead, ctx.Err()
 			}
+			reached = read.End().Time
 		}
 	}
 	return ahead, nil
