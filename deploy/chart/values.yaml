@@ -21,7 +21,7 @@ restore:
   from: ""                          # a backup in config.backup.to: its name, a time, or latest
   file: ""                          # the path of a backup in extraVolumeMounts
   survivor: ""                      # the pod whose volume survived, such as us-1
-  discardLater: false               # with a name or a time in from: give up the later changes that the backup location has
+  discardLater: false               # with survivor, or a name or time in from: give up the later changes that the backup location has
 
 # Your Secret with ca.pem, keyring.json, operator-token, and NODE.pem and NODE.key of seven nodes. Default: RELEASE-keys.
 keysSecret: ""

@@ -127,7 +127,8 @@ refuses 'name of a pod' replicas=0,restore.survivor=data-us-1
 lacks --discard-later "${restoring[@]}"
 has $'"--from=2027-01-05T10:00:00Z"\n            - --discard-later\n' --set replicas=0,restore.from=2027-01-05T10:00:00Z,restore.discardLater=true
 refuses 'needs restore.from' restore.discardLater=true
-refuses 'needs restore.from' replicas=0,restore.survivor=us-1,restore.discardLater=true
+refuses 'needs restore.from' replicas=0,restore.file=/mnt/us.backup,restore.discardLater=true
+has $'- --yes\n            - --discard-later\n' --set replicas=0,restore.survivor=us-1,restore.discardLater=true
 
 # A release without a decision on backups still renders, because it may be an existing region under Argo CD.
 has 'allow_no_backup: true'

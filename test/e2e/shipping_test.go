@@ -23,12 +23,13 @@ import (
 type shippingRegion struct {
 	regionWithBucket
 	f            *fixture
+	location     string
 	ann, bob, cy string
 }
 
 func startShippingRegion(t *testing.T, size int) shippingRegion {
 	location := t.TempDir()
-	r := shippingRegion{regionWithBucket: regionWithBucket{t: t, Region: startRegion(t, func(o *region.Options) {
+	r := shippingRegion{location: location, regionWithBucket: regionWithBucket{t: t, Region: startRegion(t, func(o *region.Options) {
 		o.Size, o.Configure = size, func(_ int, c *config.Config) { c.Backup = config.Backup{To: location} }
 	})}}
 	r.awaitMetric(backupVerifiedMetric)

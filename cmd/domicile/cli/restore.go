@@ -30,9 +30,10 @@ the log goes further. The later erasures are then repeated, all sessions end, an
 --backup reads a file, and replays no log.
 
 Use --from-data DIR if a majority of the nodes are permanently lost. It restores from one node's disk, and appends
-the log that continues it. If DIR is this node's data directory, it is converted in place. DIR can also be
-a copy of any node's data directory, which keeps its data; only its log is repaired, as at a start. The command shows
-how recent the data is and asks for confirmation. Without a terminal, it requires --yes.
+the log that continues it. If the backup location still has later changes, it needs --discard-later too. If DIR is
+this node's data directory, it is converted in place. DIR can also be a copy of any node's data directory, which keeps
+its data; only its log is repaired, as at a start. The command shows how recent the data is and asks for confirmation.
+Without a terminal, it requires --yes.
 
 The restore fails in any of these cases:
   - Another process is using the data directory.
@@ -57,8 +58,8 @@ func newRestoreCommand() *cobra.Command {
 			if file == "" || len(sources) != 1 {
 				return UsageErrorf("specify --config FILE and exactly one of --from NAME, --backup FILE or --from-data DIR")
 			}
-			if discard && from == "" {
-				return UsageErrorf("--discard-later applies only to --from")
+			if discard && backup != "" {
+				return UsageErrorf("--discard-later applies only to --from and --from-data")
 			}
 			if err := node.FollowMemoryLimit(cmd.Context()); err != nil {
 				return err
@@ -78,11 +79,11 @@ func newRestoreCommand() *cobra.Command {
 				},
 			}
 			if data != "" {
-				report, err := restoreFromDataDir(cmd, cfg, data, yes)
+				report, err := restoreFromDataDir(cmd, cfg, data, yes, discard)
 				if err != nil {
 					return err
 				}
-				return out.print(cmd.OutOrStdout(), report, table{rows: append(report.tableRows(), next...)})
+				return printRestore(cmd, out, report, table{rows: report.tableRows()}, report.Discarded, next)
 			}
 			var report backupReport
 			if from != "" {
@@ -93,7 +94,7 @@ func newRestoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printRestore(cmd, out, report, next)
+			return printRestore(cmd, out, report, report.toTable(), report.Discarded, next)
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration file")
@@ -101,15 +102,14 @@ func newRestoreCommand() *cobra.Command {
 		"what to restore from the configured backup location: a backup's `name`, a time or 'latest'")
 	cmd.Flags().StringVar(&backup, "backup", "", "backup file to restore")
 	cmd.Flags().StringVar(&data, "from-data", "", "data directory of a stopped node")
-	cmd.Flags().BoolVar(&discard, "discard-later", false, "lose the changes that the log has after the time or backup in --from")
+	cmd.Flags().BoolVar(&discard, "discard-later", false, "lose the changes that the backup location has after the state in --from or --from-data")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip the confirmation prompt for --from-data")
 	guard.addFlags(cmd)
 	out.AddFlag(cmd)
 	return cmd
 }
 
-func printRestore(cmd *cobra.Command, out *Output, report backupReport, next [][]string) error {
-	t, discarded := report.toTable(), report.Discarded
+func printRestore(cmd *cobra.Command, out *Output, report any, t table, discarded *discardedReport, next [][]string) error {
 	if discarded != nil {
 		t.rows = append(t.rows, []string{"erased again", strconv.Itoa(discarded.Erased)})
 	}
@@ -121,9 +121,8 @@ func printRestore(cmd *cobra.Command, out *Output, report backupReport, next [][
 	return out.print(cmd.OutOrStdout(), nil, discarded.toTable())
 }
 
-// compareWithLocation returns the step with which a restore from a file or a disk looks at the backup location, or nil if there is
-// none. It appends the log if appends is set, and warns if the location is still further ahead.
-func compareWithLocation(cmd *cobra.Command, cfg config.Config, appends bool) node.RollForward {
+// compareWithLocation returns the step with which a restore from a file or a disk looks at the backup location, or nil if there is none.
+func compareWithLocation(cmd *cobra.Command, cfg config.Config, compare func(backupLocation, *state.View) (*state.View, error)) node.RollForward {
 	if cfg.Backup.To == "" {
 		return nil
 	}
@@ -132,11 +131,7 @@ func compareWithLocation(cmd *cobra.Command, cfg config.Config, appends bool) no
 		if l.store, l.keyring, err = node.OpenBackupStore(cmd.Context(), cfg); err != nil {
 			return nil, err
 		}
-		if appends {
-			view = l.appendLog(cmd, view)
-		}
-		l.warnIfAhead(cmd, view)
-		return view, nil
+		return compare(l, view)
 	}
 }
 
@@ -153,7 +148,11 @@ func restoreFromFile(cmd *cobra.Command, cfg config.Config, path string) (backup
 	if err != nil {
 		return backupReport{}, err
 	}
-	summary, err := node.Restore(cmd.Context(), cfg, path, f, compareWithLocation(cmd, cfg, false), newWarningLogger(cmd.ErrOrStderr()))
+	warnIfAhead := compareWithLocation(cmd, cfg, func(l backupLocation, view *state.View) (*state.View, error) {
+		l.warnOfLaterChanges(cmd, view, l.tryFindAhead(cmd, view))
+		return view, nil
+	})
+	summary, err := node.Restore(cmd.Context(), cfg, path, f, warnIfAhead, newWarningLogger(cmd.ErrOrStderr()))
 	if err != nil {
 		return backupReport{}, err
 	}
@@ -192,9 +191,15 @@ func restoreFromLocation(cmd *cobra.Command, cfg config.Config, selector string,
 	return report, err
 }
 
+// dataDirReport describes a restore from a node's data directory.
+type dataDirReport struct {
+	ledgerReport
+	Discarded *discardedReport `json:"discarded,omitempty"`
+}
+
 // restoreFromDataDir restores the region from a node's data directory. It first prints what the directory contains and what
 // may be lost, and asks for confirmation.
-func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes bool) (ledgerReport, error) {
+func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes, discard bool) (dataDirReport, error) {
 	confirmRestore := func(found storage.BackupSummary) error {
 		fmt.Fprintf(cmd.ErrOrStderr(),
 			"%s contains data for region %s up to change %d at %s (%d organizations, %d users).\nLater changes will be LOST, even if the region acknowledged them. Changes that were\nin progress may be included even though they were never acknowledged.\nNever start the other nodes with their old data. Empty their data directories first.\n",
@@ -207,9 +212,13 @@ func restoreFromDataDir(cmd *cobra.Command, cfg config.Config, dir string, yes b
 		}
 		return promptYesNo(cmd, "Restore the region from this data?")
 	}
-	summary, err := node.RestoreFromDataDir(cmd.Context(), cfg, dir, compareWithLocation(cmd, cfg, true), confirmRestore,
-		newWarningLogger(cmd.ErrOrStderr()))
-	return newLedgerReport(summary), err
+	var discarded *discardedReport
+	rollForward := compareWithLocation(cmd, cfg, func(l backupLocation, view *state.View) (_ *state.View, err error) {
+		view, discarded, err = l.continueDisk(cmd, view, discard)
+		return view, err
+	})
+	summary, err := node.RestoreFromDataDir(cmd.Context(), cfg, dir, rollForward, confirmRestore, newWarningLogger(cmd.ErrOrStderr()))
+	return dataDirReport{newLedgerReport(summary), discarded}, err
 }
 
 func newWarningLogger(log io.Writer) *slog.Logger {

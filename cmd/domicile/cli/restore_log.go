@@ -62,8 +62,7 @@ func (l backupLocation) reach(cmd *cobra.Command, loaded *state.View, found back
 	return view, err
 }
 
-// leaveLater refuses to restore a view that the log goes beyond, unless discard is set. It then returns the view without its sessions,
-// and without the users who were erased later.
+// leaveLater refuses to restore a view that the log goes beyond, unless discard is set.
 func (l backupLocation) leaveLater(cmd *cobra.Command, view *state.View, discard bool) (*state.View, *discardedReport, error) {
 	stop := showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)
 	ahead, err := l.store.FindAhead(cmd.Context(), view)
@@ -72,12 +71,33 @@ func (l backupLocation) leaveLater(cmd *cobra.Command, view *state.View, discard
 	case err != nil || ahead == backup.Ahead{}:
 		return view, nil, err
 	case !discard && ahead.Log.IsZero():
-		warnOfLaterChanges(cmd, l, view, ahead)
+		l.warnOfLaterChanges(cmd, view, ahead)
 		return view, nil, nil
 	case !discard:
-		return nil, nil, fmt.Errorf("nothing was restored, because this state ends at %s and the log goes on until %s. Use --from latest to keep the later changes, or add --discard-later to lose them, including their revocations",
-			backup.FormatTime(view.Timestamp().UTC()), backup.FormatTime(ahead.Log))
+		return nil, nil, newLaterChangesError(view, ahead)
 	}
+	return l.discardLater(cmd, view)
+}
+
+// continueDisk appends the log to the data of a surviving disk. It refuses if the location is still ahead, unless discard is set.
+func (l backupLocation) continueDisk(cmd *cobra.Command, disk *state.View, discard bool) (*state.View, *discardedReport, error) {
+	view := l.appendLog(cmd, disk)
+	switch ahead := l.tryFindAhead(cmd, view); {
+	case ahead == backup.Ahead{}:
+		return view, nil, nil
+	case !discard:
+		return nil, nil, newLaterChangesError(view, ahead)
+	}
+	return l.discardLater(cmd, view)
+}
+
+func newLaterChangesError(view *state.View, ahead backup.Ahead) error {
+	return fmt.Errorf("nothing was restored, because this state ends at %s and the backup location has changes until %s. Use --from latest to keep the later changes, or add --discard-later to lose them, including their revocations",
+		backup.FormatTime(view.Timestamp().UTC()), backup.FormatTime(ahead.Last()))
+}
+
+// discardLater returns a view without its sessions, and without the users who were erased later.
+func (l backupLocation) discardLater(cmd *cobra.Command, view *state.View) (*state.View, *discardedReport, error) {
 	progress, stop := showLogProgress(cmd, "reading the later log")
 	defer stop()
 	later, err := l.store.ReadLater(cmd.Context(), view, progress)
@@ -145,25 +165,24 @@ func (l backupLocation) appendLog(cmd *cobra.Command, disk *state.View) *state.V
 	return view
 }
 
-// warnIfAhead prints a warning if the location has later changes than the view, or cannot be checked.
-func (l backupLocation) warnIfAhead(cmd *cobra.Command, view *state.View) {
+// tryFindAhead returns how far the location goes beyond a view. It only warns if it cannot tell, because the location may be lost too.
+func (l backupLocation) tryFindAhead(cmd *cobra.Command, view *state.View) backup.Ahead {
 	ctx, cancel := context.WithTimeout(cmd.Context(), 2*backup.QuickTimeout)
 	defer cancel()
 	defer showWaitingMessage(cmd.ErrOrStderr(), l.store.Location)()
-	if ahead, err := l.store.FindAhead(ctx, view); err != nil {
+	ahead, err := l.store.FindAhead(ctx, view)
+	if err != nil {
 		cmd.PrintErrf("warning: cannot check whether the backup location has later changes: %s\n", err)
-	} else if ahead != (backup.Ahead{}) {
-		warnOfLaterChanges(cmd, l, view, ahead)
 	}
+	return ahead
 }
 
-func warnOfLaterChanges(cmd *cobra.Command, l backupLocation, view *state.View, ahead backup.Ahead) {
-	last := ahead.Log
-	if ahead.Backups.After(last) {
-		last = ahead.Backups
+func (l backupLocation) warnOfLaterChanges(cmd *cobra.Command, view *state.View, ahead backup.Ahead) {
+	if ahead == (backup.Ahead{}) {
+		return
 	}
 	cmd.PrintErrf("warning: %s is further ahead: it has changes until %s, and this data ends at %s. The later changes are lost, including revocations and erasures. To keep them, restore with --from latest instead\n",
-		l.store.Location, last.Format(time.RFC3339), view.Timestamp().UTC().Format(time.RFC3339))
+		l.store.Location, ahead.Last().Format(time.RFC3339), view.Timestamp().UTC().Format(time.RFC3339))
 }
 
 func newBackupAcceptRollbackCommand(t *target) *cobra.Command {

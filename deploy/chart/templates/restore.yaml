@@ -1,8 +1,8 @@
 {{- $restore := .Values.restore | default dict }}
 {{- $sources := compact (list $restore.from $restore.file $restore.survivor) }}
 {{- /* Otherwise --reuse-values would carry this consent over to the next restore. */}}
-{{- if and $restore.discardLater (not $restore.from) }}
-{{- fail "restore.discardLater needs restore.from; set it to false when you start the region" }}
+{{- if and $restore.discardLater (not (or $restore.from $restore.survivor)) }}
+{{- fail "restore.discardLater needs restore.from or restore.survivor; set it to false when you start the region" }}
 {{- end }}
 {{- if $sources }}
 {{- if gt (len $sources) 1 }}{{ fail "set only one of restore.from, restore.file and restore.survivor" }}{{ end }}
