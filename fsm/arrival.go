@@ -66,6 +66,9 @@ func importArchive(tx *txn, cmd *command.Arrive) (command.Result, *directory.Err
 		}
 		tx.carryOverAgentBans(o.Record())
 	}
+	if cmd.WithoutCopy && tx.state.Level() >= levels.V0_43 {
+		o.Record().RolesUnchecked = o.Record().Suspended
+	}
 	tx.seq = tx.state.AddArrivingOrganization(a)
 	if cmd.Reason != directory.ArrivalRestored && tx.state.Level() >= levels.V0_19 {
 		tx.state.DropErasuresOfExistingUsers(a.Organization)

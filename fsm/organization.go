@@ -49,6 +49,7 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 	}
 	next := newOrganizationRecord(tx, &u.OrganizationFields, old.Created)
 	next.SCIMSince, next.SCIMNote = old.SCIMSince, old.SCIMNote
+	next.RolesUnchecked = old.RolesUnchecked && next.Suspended
 	if next.SCIM != old.SCIM && tx.state.Level() >= levels.V0_5 {
 		next.SCIMSince, next.SCIMNote = tx.now, ""
 		if old.SCIM == directory.SCIMRequested {

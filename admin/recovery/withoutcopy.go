@@ -36,7 +36,7 @@ func applyTombstone(fork *state.State, o *state.Organization, t *directory.Tombs
 	d := draft{fork: fork, o: o, tombstone: t, now: now, unchanged: t.HashSet()}
 	d.warnf("the organization is suspended. Its connections are disabled, and have their settings and secrets from the backup")
 	d.warnf("tokens, clients, API keys, passkeys, webhooks, the root user, break-glass accounts and the consent at Google Workspace are not restored")
-	d.warnf("group memberships, user data, roles, teams and group mappings are restored from the backup and may be out of date. Check the owners before you enable a connection, because the suspension does not stop them, and start a full sync at the identity provider")
+	d.warnf("group memberships, user data, roles, teams and group mappings are restored from the backup and may be out of date. Before you end the suspension, start a full sync at the identity provider, and check the roles")
 	d.warnf("log entries written after the backup are lost, and pending invitations must be sent again")
 	d.reconcileSettings()
 	fork.LockEarlierCopy(o, t)
@@ -120,7 +120,7 @@ func (d *draft) deactivate(user *directory.User) *directory.User {
 	return &next
 }
 
-// isInvitedOwner reports whether a user could sign in with an emailed code despite the suspension, with a role that they may have lost.
+// isInvitedOwner reports whether a user could sign in with an emailed code alone, and have a role that no identity provider corrects.
 func (d *draft) isInvitedOwner(user *directory.User) bool {
 	return user.Source == directory.SourceInvited && d.o.DeriveAccess(user, d.now.Timestamp()).Role == directory.RoleOwner
 }

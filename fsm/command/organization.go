@@ -39,7 +39,7 @@ func (o *OrganizationFields) fields(f wire.Fields) {
 		f.Bool(&o.Phone.MustConfirm)
 		f.Later(levels.V0_5, func(f wire.Fields) {
 			f.Bool(&o.Suspended)
-			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(o), nil)
+			record.LaterOrganizationFields(f, (*directory.OrganizationFields)(o), nil, nil)
 		})
 	})
 }

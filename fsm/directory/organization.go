@@ -31,6 +31,8 @@ type Organization struct {
 	RootMoves []RootEmailChange
 	SCIMSince Time   // when the SCIM state last changed; 0 if the change predates this field
 	SCIMNote  string // the operator's note about the most recent SCIM state change
+	// RolesUnchecked makes the suspension apply to owners too, because their roles come from an older backup. It ends with the suspension.
+	RolesUnchecked bool
 
 	Created  Time
 	Modified Time

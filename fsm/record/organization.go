@@ -7,8 +7,8 @@ import (
 )
 
 // LaterOrganizationFields reads or writes the organization fields that were added in v0.11 or later. They come last
-// in both commands and snapshots. Only snapshots have the neverConnected field; commands pass nil.
-func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields, neverConnected *bool) {
+// in both commands and snapshots. Only snapshots have neverConnected and rolesUnchecked; commands pass nil.
+func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields, neverConnected, rolesUnchecked *bool) {
 	f.Later(levels.V0_11, func(f wire.Fields) {
 		wire.Text(f, &o.ReferenceID)
 		wire.TextList(f, &o.Withheld)
@@ -23,6 +23,9 @@ func LaterOrganizationFields(f wire.Fields, o *directory.OrganizationFields, nev
 				wire.TextList(f, &o.ForbiddenApplications)
 				f.Later(levels.V0_43, func(f wire.Fields) {
 					f.Bool(&o.DeriveEmails)
+					if rolesUnchecked != nil {
+						f.Bool(rolesUnchecked)
+					}
 				})
 			})
 		})

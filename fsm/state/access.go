@@ -58,8 +58,11 @@ func (o *Organization) DeriveAccess(user *directory.User, now directory.Time) di
 }
 
 // IsLockedOut reports whether a user cannot sign in because the organization is suspended. Owners can still sign in to
-// the console.
+// the console, unless their roles are unchecked. The root user always can, because a restore does not bring back that address.
 func (o *Organization) IsLockedOut(user *directory.User, now directory.Time) bool {
+	if o.record.RolesUnchecked {
+		return user.Source != directory.SourceRoot
+	}
 	return o.record.Suspended && o.DeriveAccess(user, now).Role != directory.RoleOwner
 }
 

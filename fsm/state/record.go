@@ -49,7 +49,7 @@ func organizationFields(f wire.Fields, d *Organization) {
 				record.EventPosition(f, &d.feed.droppedUpTo)
 				f.Later(levels.V0_11, func(f wire.Fields) {
 					wire.Int(f, &d.sync.counts.Dropped)
-					record.LaterOrganizationFields(f, &o.OrganizationFields, &d.neverConnected)
+					record.LaterOrganizationFields(f, &o.OrganizationFields, &d.neverConnected, &o.RolesUnchecked)
 				})
 			})
 		})

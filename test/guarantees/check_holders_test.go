@@ -12,6 +12,12 @@ func (o *observation) hasRole(id string, roles ...string) bool {
 	return id == "" || user.getBool("active") && slices.Contains(roles, user.getString("role"))
 }
 
+// actsAsOwner reports whether a user is an active owner whom no restore without a copy keeps out.
+func (t *transition) actsAsOwner(id string) bool {
+	isKeptOut := t.isLocked && id != "" && t.after.findResource("user", id)["source"] != "root"
+	return t.after.hasRole(id, "owner") && !isKeptOut
+}
+
 // checkKeysAndLinks uses every API key and setup link, which must work exactly while its holder is an active owner.
 func (t *transition) checkKeysAndLinks() {
 	for _, c := range t.credentials {
@@ -28,7 +34,7 @@ func (t *transition) checkKeysAndLinks() {
 		}
 		// A link's cookie lasts only hours, so the link itself is opened too.
 		works := t.isAccepted(&c.actor) || c.path != "" && t.send(t.region, new(actor), http.MethodGet, c.path, nil).status < 400
-		switch want := t.after.hasRole(c.user, "owner"); {
+		switch want := t.actsAsOwner(c.user); {
 		case works && !want:
 			t.fail(leavers, "a "+c.kind+" works although its holder is not an active owner", "%s of %s", c.name, t.names[c.user])
 		case !want:
@@ -96,7 +102,7 @@ func (t *transition) checkInvitations() {
 		if !isKnown {
 			continue
 		}
-		canSend := t.after.hasRole(sender.user, "owner") ||
+		canSend := t.actsAsOwner(sender.user) ||
 			t.after.hasRole(sender.user, role) && !t.after.organizationRecord().getBool("suspended")
 		if want := !canSend && (role == "owner" || role == "administrator"); want != hasStoppedInvitation(user) {
 			t.fail(leavers, "an invitation does not follow its sender's access", "%s from %s", mustEncodeJSON(user), sender.name)

@@ -124,6 +124,7 @@ func (w *world) checkGuarantees(a *action) {
 			continue
 		}
 		o.now = t.after
+		o.isLocked = (o.isLocked || o.deletedWithoutCopy) && t.after.organizationRecord().getBool("suspended")
 		t.checkGoogleSync()
 		t.checkSignIn()
 		t.recordHold()

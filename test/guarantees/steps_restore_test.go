@@ -300,9 +300,6 @@ func (sc *stepContext) checkLocked(also []string) {
 	}
 	accounts := append(sc.now.filterResources("user", fieldIs("source", "invited")), object{"user_name": sc.rootEmail()})
 	for _, user := range accounts {
-		if slices.Contains(also, user.id()) {
-			continue
-		}
 		if _, cookie := sc.openLocalSession(strings.ToLower(user.getString("user_name")), user.id()); cookie != "" {
 			sc.fail(revocations, "a user signs in after a restore without a copy", "%s", mustEncodeJSON(user))
 		}

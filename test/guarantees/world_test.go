@@ -65,6 +65,7 @@ type organization struct {
 	unverified         bool // the region has changed since that observation, but the organization should not have
 	deleted            bool
 	deletedWithoutCopy bool            // the organization was deleted, and no copy could be saved
+	isLocked           bool            // it has returned without a copy, and its suspension has not ended since
 	converted          map[string]bool // users who were converted to or from SCIM and may have kept their teams
 
 	credentials   []*credential
