@@ -89,12 +89,13 @@ func (o *observation) isLinkedAt(user object, connection string) bool {
 	return len(o.filterResources("link", fieldIs("user", user.id()), fieldIs("connection", connection))) > 0
 }
 
-// belongsToOtherConnection reports whether a user's address is in a domain that only other connections serve, even disabled ones.
-// The user name counts for a user who has no address.
+// belongsToOtherConnection reports whether a user's address is in one of the organization's domains that only other connections serve,
+// even disabled ones. The user name counts for a user who has no address.
 func (o *observation) belongsToOtherConnection(user object, connection string) bool {
 	domain := domainOf(cmp.Or(primaryEmail(user), strings.ToLower(user.getString("user_name"))))
 	serves := func(c object) bool { return o.serves(c, domain) }
-	return !serves(o.findResource("connection", connection)) && slices.ContainsFunc(o.resources["connection"], serves)
+	isOwnDomain := slices.Contains(o.organizationRecord().getStrings("domains"), domain)
+	return isOwnDomain && !serves(o.findResource("connection", connection)) && slices.ContainsFunc(o.resources["connection"], serves)
 }
 
 // isRecognizedBy returns a condition that holds for the users who have the account's permanent ID, or its address as their own.
@@ -238,15 +239,17 @@ func (t *transition) isOwnChangeAtSignIn(c factChange, user string) bool {
 }
 
 func TestBelongsToOtherConnection_usesTheUserNameOnlyWithoutAnAddress(t *testing.T) {
-	seen := &observation{resources: map[string][]object{"connection": {
-		{"id": "listing", "enabled": true, "domains": []any{"acme.example"}}, {"id": "default", "enabled": true},
-	}}}
+	seen := &observation{resources: map[string][]object{
+		"organization": {{"domains": []any{"acme.example", "acme-labs.example"}}},
+		"connection":   {{"id": "listing", "enabled": true, "domains": []any{"acme.example"}}, {"id": "default", "enabled": true}},
+	}}
 	for owner, user := range map[string]object{
 		"listing": {"user_name": "Ann@ACME.example"},
 		"default": {"user_name": "ann@acme.example", "emails": []any{"ann@acme-labs.example"}},
+		"":        {"user_name": "ann@acme.example", "emails": []any{"ann@home.example"}},
 	} {
 		for _, connection := range []string{"listing", "default"} {
-			if got := seen.belongsToOtherConnection(user, connection); got != (connection != owner) {
+			if got := seen.belongsToOtherConnection(user, connection); got != (owner != "" && connection != owner) {
 				t.Errorf("at the connection %q, %v belongs to another: %t", connection, user, got)
 			}
 		}
