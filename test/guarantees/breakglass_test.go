@@ -43,6 +43,10 @@ func (sc *stepContext) leaveAndReturn(user object, address string) {
 	if !lacksAccess(user) {
 		return
 	}
+	// The departure withdraws a pending invitation for the same address. That is no second leaver.
+	holders = slices.DeleteFunc(holders, func(u object) bool {
+		return u.id() != user.id() && u["invitation"] != nil && sc.now.findResource("user", u.id()) == nil
+	})
 	sc.succeeded["departure with a break-glass account"]++
 	if sc.canReadConnections(cookie) {
 		sc.fail(leavers, "a leaver's break-glass session is still open", "%s", address)
