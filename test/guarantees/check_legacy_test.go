@@ -52,9 +52,12 @@ func (w *world) areLegacyValuesTaken(r *region, connection, values object) bool 
 	return slices.ContainsFunc(w.connectionsIn(r), func(other object) bool { return legacyValuesConflict(connection, values, other) })
 }
 
-// wouldConflictIn reports whether a connection in the region has legacy values that conflict with those of the organization.
+// wouldConflictIn reports whether a connection in the region has legacy values that conflict with those of the organization, or
+// accepts the identity assertions of the same issuer.
 func (sc *stepContext) wouldConflictIn(r *region) bool {
-	return slices.ContainsFunc(sc.now.resources["connection"], func(c object) bool { return sc.areLegacyValuesTaken(r, c, legacyOf(c)) })
+	return slices.ContainsFunc(sc.now.resources["connection"], func(c object) bool {
+		return sc.areLegacyValuesTaken(r, c, legacyOf(c)) || isAssertionIssuerTaken(r, c)
+	})
 }
 
 func (w *world) checkLegacyConflicts() {

@@ -163,8 +163,8 @@ func (sc *stepContext) assertIdentity(p *person) {
 func (sc *stepContext) enableAssertions(connection object) bool {
 	for _, o := range sc.organizations {
 		rivals := o.now.filterResources("connection", func(c object) bool { return acceptedIssuerOf(c) == connection["issuer"] })
-		if len(rivals) > 0 && (o.deleted || o.region != sc.region) {
-			return false // The steps that move and restore an organization expect no such conflict.
+		if len(rivals) > 0 && o.deleted {
+			return false // The step that restores an organization expects no such conflict.
 		}
 	}
 	return sc.runOperation(do.EnableIdentityAssertions.Spec, nil, connection.id()).isSuccess() ||

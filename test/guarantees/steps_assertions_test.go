@@ -40,10 +40,19 @@ func (t *transition) checkAssertionTrust() {
 		if isNew && !isRequested && !t.wasExplicitlyRequested(c.id()+":identity_assertions") {
 			t.fail(revocations, "a side effect turned identity assertions on", "%s", c.id())
 		}
-		for other := range t.region.ledger.FSM.View().AllConnections() {
-			if string(other.ID) != c.id() && other.AcceptedAssertionIssuer() == issuer {
-				t.fail(isolation, "two connections accept the identity assertions of one issuer", "%s", issuer)
-			}
+		if isAssertionIssuerTaken(t.region, c) {
+			t.fail(isolation, "two connections accept the identity assertions of one issuer", "%s", issuer)
 		}
 	}
+}
+
+// isAssertionIssuerTaken reports whether another connection in a region accepts the assertions that a connection accepts.
+func isAssertionIssuerTaken(r *region, connection object) bool {
+	issuer := acceptedIssuerOf(connection)
+	for other := range r.ledger.FSM.View().AllConnections() {
+		if issuer != "" && string(other.ID) != connection.id() && other.AcceptedAssertionIssuer() == issuer {
+			return true
+		}
+	}
+	return false
 }

@@ -152,9 +152,9 @@ func (sc *stepContext) presentForeignResponse(foreign object) {
 	}
 }
 
-// isHeldByLegacyValues reports whether legacy values prevent a move that has consent, and checks that the product says so before the
+// isHeldByConnections reports whether a connection prevents a move that has consent, and checks that the product says so before the
 // freeze. A legacy key must be retired first.
-func (sc *stepContext) isHeldByLegacyValues(to *region) bool {
+func (sc *stepContext) isHeldByConnections(to *region) bool {
 	for _, connection := range sc.now.filterResources("connection", hasLegacyKey) {
 		if got := sc.send(sc.region, operator, http.MethodPost, operationPath(do.CreateArchive.Spec, sc.id), object{}); got.isSuccess() {
 			sc.fail(isolation, "a legacy key left the region", "%s", connection.id())
@@ -169,7 +169,7 @@ func (sc *stepContext) isHeldByLegacyValues(to *region) bool {
 	}
 	index := sc.uploadArchive(sc.runAsOperator(sc.region, do.CreateArchive.Spec, object{}, sc.id), to)
 	if got := sc.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index}); got.status != http.StatusConflict {
-		sc.fail(isolation, "a region accepts an archive with conflicting legacy values", "%d %s", got.status, got.body)
+		sc.fail(isolation, "a region accepts an archive with a conflicting connection", "%d %s", got.status, got.body)
 	}
 	sc.runAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
 	return true

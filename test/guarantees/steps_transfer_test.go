@@ -30,7 +30,7 @@ func (sc *stepContext) moveOrganization() {
 			return
 		}
 	}
-	if sc.isHeldByLegacyValues(to) {
+	if sc.isHeldByConnections(to) {
 		sc.requireSuccess(sc.runOperation(do.CancelMove.Spec, nil))
 		return
 	}
