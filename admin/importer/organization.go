@@ -39,7 +39,7 @@ func CheckMatch(found *directory.Organization, in *api.ImportOrganization, by st
 	switch {
 	case by == "name" && !hasRequestedSlug && !trustNames:
 		return conflictErrorf("%q matches organization %s only by its name, which owners choose; "+
-			"specify the slug, or check the matches and pass --trust-names", in.KnownAs, found.Slug)
+			"replace the name with the slug, or check the matches and pass --trust-names", in.KnownAs, found.Slug)
 	case in.New != nil && in.New.Suspended && !found.Suspended:
 		return conflictErrorf("the organization is disabled in the source, so its users would gain access to %s; "+
 			"suspend that organization, or correct the file", found.Slug)

@@ -138,7 +138,7 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 	case view.QuietSince() != 0:
 		return errQuiet
 	case x.NeedsProductLogin && !view.Settings().HasProductLogin():
-		return conflictErrorf("the organization's invited users sign in at the product, and emailed codes would bypass that login in the new cluster; set product_login_url there first")
+		return conflictErrorf("the organization's invited users sign in at the product, and emailed codes would bypass that login in the new cluster; set product_login_url there with 'domicile settings set', and repeat the move")
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflictErrorf("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:

@@ -141,3 +141,28 @@ func TestImport_revokedTokenStaysRevokedAfterAMove(t *testing.T) {
 		t.Error("the revoked token is valid")
 	}
 }
+
+func TestImport_repeatsAnUnchangedFileAfterLossesAreForgotten(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	file := writeFile(t, "t.csv", "organization,id,email,active,role,team,team_role\nAcme,1,ann@acme.example,true,admin,Sales,admin\n"+
+		"Acme,2,bob@acme.example,false,admin,Sales,\nAcme,3,cy@acme.example,true,admin,Sales,\n")
+	s.runImport(0, file, "--create-organizations")
+	o, ann := s.importedUser("acme", "1")
+	s.ledger.MustApply(o.Record().ID, &command.ChangeGrants{Put: []command.Grant{{User: ann.ID, Role: directory.RoleOwner}}})
+	s.run("user", "update", "acme", "cy@acme.example", "--active", "false")
+	s.ledger.Advance(31 * 24 * time.Hour)
+	s.runImport(0, file, "--create-organizations").assertCounts(t, "people", map[string]int{"unchanged": 3})
+}
+
+func TestImport_namesAWayToStopALeaverWhomSCIMManages(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	s.run("org", "create", "acme")
+	s.runImport(0, writeFile(t, "t.csv", "id,email\n1,ann@acme.example\n"), "--organization", "acme")
+	args := []string{writeFile(t, "t.csv", "id,scim_id,email,active\n1,7,ann@acme.example,false\n"), "--organization", "acme"}
+	s.runImport(1, args...).assertFinding(t, "t.csv:2", "domicile user block")
+	s.assertError(1, "managed by SCIM", "user", "update", "acme", "ann@acme.example", "--active", "false")
+	s.run("user", "block", "acme", "ann@acme.example")
+	s.runImport(0, args...)
+}

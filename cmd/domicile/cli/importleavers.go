@@ -74,7 +74,8 @@ func (r *importRun) reportActiveLeavers() {
 		}
 		r.addFinding(importfile.Finding{
 			Source: leaver.row.LeaverSource(), Refused: true,
-			Reason: "the row marks an active user as inactive or deleted, and an import deactivates nobody; deactivate the user, or correct the file",
+			Reason: "the row marks an active user as inactive or deleted, and an import deactivates nobody; " +
+				"deactivate the user or, if SCIM manages them, run 'domicile user block'; if the user has not left, correct the file",
 		})
 	}
 }

@@ -78,7 +78,7 @@ func newMirrorCommand() *cobra.Command {
 	}
 	t.addFlags(cmd)
 	cmd.PersistentFlags().StringVar(&schema.file, "to-file", "",
-		"`file` that contains the database URL, in the form postgres://USER:PASSWORD@HOST/DATABASE")
+		"`file` that contains the database URL, in the form postgres://USER:PASSWORD@HOST/DATABASE?sslmode=verify-full")
 	cmd.PersistentFlags().StringVar(&schema.name, "schema", "domicile",
 		"database schema for the tables; each region needs a separate schema")
 	_ = cmd.MarkPersistentFlagRequired("to-file")
