@@ -15,6 +15,8 @@ type connectionRequestData struct {
 	api.ConnectionRequest
 	Form  connectPageData
 	IsNew bool // the request would create a connection rather than change one
+	// IsReplaced reports whether the request is disabled, and its connection has another active request.
+	IsReplaced bool
 	// OffersDomain reports whether the form has a domain that is not saved yet; see paramAddDomain.
 	OffersDomain bool
 	// AcceptsAssertions reports whether the connection that the request changes accepts identity assertions.
@@ -25,6 +27,11 @@ type connectionRequestData struct {
 
 // Editable reports whether the request may still be changed.
 func (r connectionRequestData) Editable() bool { return r.State != "active" && r.State != "disabled" }
+
+// CanEnableAgain reports whether the operator can enable the connection through this disabled request.
+func (r connectionRequestData) CanEnableAgain() bool {
+	return r.State == "disabled" && !r.Outdated && !r.IsReplaced
+}
 
 // ActivatedAutomatically reports whether the request was activated without a review.
 func (r connectionRequestData) ActivatedAutomatically() bool {
@@ -81,7 +88,18 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 	data.Form.RemovesLegacy = data.RemovesLegacy()
 	form.InitialValues.Set("domains", strings.Join(data.domainNames(), "\n"))
 	data.OffersDomain = addOfferedDomain(req, form.InitialValues)
-	return data, nil
+	data.IsReplaced, err = isRequestReplaced(req, &request)
+	return data, err
+}
+
+func isRequestReplaced(req *Request, request *api.ConnectionRequest) (bool, error) {
+	if request.State != "disabled" {
+		return false, nil
+	}
+	list, err := runOp(req, api.Do.ListConnectionRequests, api.None{})
+	return slices.ContainsFunc(list.Requests, func(other api.ConnectionRequest) bool {
+		return other.Connection == request.Connection && other.State == "active"
+	}), err
 }
 
 func editConnectionRequest(req *Request) (Result, error) {

@@ -33,3 +33,26 @@ func TestConnectionRequest_enablingNeverBringsBackEarlierSettings(t *testing.T) 
 		t.Errorf("enabling the disabled connection gives %+v", c)
 	}
 }
+
+func TestConnectionRequest_pageOffersToEnableOnlyWhatCanBeEnabled(t *testing.T) {
+	t.Parallel()
+	o := newLifecycleOrg(t, levels.Max)
+	wantButton := func(r api.ConnectionRequest, want bool, text string) {
+		t.Helper()
+		page := o.Do(regiontest.AdminRequest{Method: "GET", Path: "/console/acme/requests/" + r.ID})
+		if regiontest.WantMainText(t, page, text); strings.Contains(page.Body, `name="do" value="enable"`) != want {
+			t.Errorf("want the button: %t, but the page says %s", want, regiontest.MainText(page))
+		}
+	}
+	march := o.request("", o.samlProvider("urn:first"), "submit", "approve", "activate")
+	june := o.request(march.Connection, `"just_in_time":false`, "submit", "approve", "activate")
+	wantButton(march, false, "Another request has replaced this one")
+	wantButton(june, false, "Disable connection")
+
+	o.advance(june, "disable")
+	wantButton(june, true, "Enable connection again")
+
+	o.advance(june, "enable")
+	o.request(march.Connection, o.samlProvider("urn:second"), "submit", "approve", "activate")
+	wantButton(march, false, "This request can no longer be enabled")
+}
