@@ -33,3 +33,17 @@ func TestHandover_isRefusedWhileAnOldCredentialWorks(t *testing.T) {
 		})
 	}
 }
+
+func TestReplacement_startsTheHandoverIfTheOwnerKeepsAnOlderCredential(t *testing.T) {
+	m := newSyncedMigration(t)
+	client := regiontest.MustRunAsOwner(m.Tenant, api.Do.CreateScimClient, api.NewScimClient{Name: "Okta"}, "").ID
+	m.switchSignIn()
+	question := m.post("/replace/revoke", "do", "revoke", "old", client)
+	m.confirm("/replace/revoke", "revoke", question, "Okta is revoked.", "test (…test) keeps working")
+	if regiontest.MustRunAsOwner(m.Tenant, api.Do.GetReplacement, api.None{}, "").HandoverStarted == nil {
+		t.Error("the handover has not started")
+	}
+	if got := m.trySCIM("GET", "/Users", ""); got.Status != http.StatusOK {
+		t.Errorf("the kept token gets the status %d", got.Status)
+	}
+}
