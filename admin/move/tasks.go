@@ -41,7 +41,7 @@ func listManualTasks(view *state.View, o *state.Organization, from, to *director
 	}
 	hasProductLogin := view.Settings().HasProductLogin()
 	add(hasProductLogin && !arrived, "operator",
-		"Set product_login_url in the new cluster, and let the product vouch there. Without it, emailed codes bypass the product's login.",
+		"Set product_login_url in the new cluster, and let the product vouch there.",
 		view.Settings().ProductLoginURL)
 	for i := range all {
 		all[i].BeforeMove = true
