@@ -72,9 +72,11 @@ func (t *transition) recordHold() {
 		return stopsSignIn && account["connection"] == attempt.sent.connection && hasSubject(account, attempt.sent.subject())
 	}
 	i := slices.IndexFunc(holds, isOfAccount)
-	// If the account now gets an unconfirmed user, an earlier hold of the account is about its earlier values.
-	if i < 0 || holds[i].getObject("account").getString("email") != attempt.sent.address+attempt.sent.unverifiedAddress {
-		i = slices.IndexFunc(holds, fieldIs("id", attempt.refusal.getString("user")))
+	// If the account now gets an unconfirmed user, an earlier hold of the account is about its earlier values, or is the Google sync's.
+	aboutUser := slices.IndexFunc(holds, fieldIs("id", attempt.refusal.getString("user")))
+	isOfGoogleSync := i >= 0 && aboutUser >= 0 && holds[i]["cause"] == "google_account"
+	if i < 0 || isOfGoogleSync || holds[i].getObject("account").getString("email") != attempt.sent.address+attempt.sent.unverifiedAddress {
+		i = aboutUser
 	}
 	if i < 0 {
 		t.fail(noLockOut, "a held sign-in is not listed", "%s %s", mustEncodeJSON(holds), t.describeSignIn())
