@@ -14,6 +14,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	f := env.NewOrgFixture("acme")
 	largerLimits := map[string]int{"previewAccess": 8 << 20, "putAccess": 8 << 20}
+	emptyBodyStatus := map[string]int{"startHandover": http.StatusNotFound} // The body is valid, but the fixture replaces no provider.
 	for _, r := range regiontest.APIRoutes() {
 		if r.Request == nil {
 			continue
@@ -21,7 +22,7 @@ func TestAPI_rejectsInvalidBodies(t *testing.T) {
 		t.Run(r.ID, func(t *testing.T) {
 			env.T = t
 			emptyBody := regiontest.AdminRequest{Method: r.Method, Path: expandPath(f, r.Path), ContentType: "application/json"}
-			want := map[bool]int{false: http.StatusBadRequest, true: cmp.Or(r.Status, http.StatusOK)}[r.OptionalBody]
+			want := map[bool]int{false: http.StatusBadRequest, true: cmp.Or(emptyBodyStatus[r.ID], r.Status, http.StatusOK)}[r.OptionalBody]
 			checkUnchanged := newUnchangedStateCheck(env, f)
 			if got := env.Do(emptyBody); got.Status != want {
 				t.Errorf("empty body: status %d, want %d: %s", got.Status, want, got.Body)
