@@ -226,7 +226,7 @@ var replays = []replay{
 		"replace_user_5", "block_user", "confirm_user_2", "hold_sign_in", "remind_holds", "decline_hold", "allow_account", "link_account",
 		"allow_takeover", "note_new_ids", "record_refusals_3",
 	}},
-	{"replay_26_decisions", false, []string{
+	{"replay_26_decisions", true, []string{
 		"raise_level_26", "create_organization", "create_user_7", "put_connection_8", "replace_user_3", "replace_user_4", "block_user",
 		"confirm_user_3", "create_user_11", "confirm_user_4", "hold_sign_in", "decline_hold",
 	}},
@@ -264,44 +264,44 @@ var replays = []replay{
 		"raise_level_25", "create_organization", "put_connection_6", "create_user", "create_user_7", "start_replacement",
 		"put_connection_7", "start_handover", "record_claims", "record_claims_2", "remove_leftover", "end_replacement",
 	}},
-	{"replay_26_google_leaving", false, []string{
+	{"replay_26_google_leaving", true, []string{
 		"raise_level_26", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "report_google_run_3",
 	}},
 	{"replay_25_time", true, []string{
 		"raise_level_25", "create_organization", "create_user_7", "put_connection_8", "connect_google_3", "note_time_jump", "repair_time",
 	}},
 	{"replay_25_random", true, []string{"raise_level_25"}}, // has 400 random entries
-	{"replay_26_holder", false, []string{ // the key's holder is no owner at the upgrade
+	{"replay_26_holder", true, []string{ // the key's holder is no owner at the upgrade
 		"raise_level_25", "create_organization", "create_user", "create_key_4", "raise_level_26", "announce_keys", "adopt_key",
 	}},
-	{"replay_26_subdomains", false, []string{"raise_level_26", "create_organization", "add_subdomains", "record_domain_change"}},
-	{"replay_26_scim_create", false, []string{ // a deactivated user returns under another name
+	{"replay_26_subdomains", true, []string{"raise_level_26", "create_organization", "add_subdomains", "record_domain_change"}},
+	{"replay_26_scim_create", true, []string{ // a deactivated user returns under another name
 		"raise_level_26", "create_organization", "create_user_10", "replace_user_6",
 	}},
-	{"replay_26_scim_user_groups", false, []string{
+	{"replay_26_scim_user_groups", true, []string{
 		"raise_level_26", "create_organization", "put_connection_11", "create_user", "put_request_12", "open_session_14",
 		"put_connection_12", "open_session_15",
 	}},
-	{"replay_26_profile", false, []string{ // a derived address is in doubt while another user has it
+	{"replay_26_profile", true, []string{ // a derived address is in doubt while another user has it
 		"raise_level_26", "create_organization", "put_connection_13", "create_user_14", "open_session_16", "put_request_13",
 		"create_user_12", "update_organization_7", "create_user_13", "delete_user_6",
 	}},
-	{"replay_26_break_glass", false, []string{
+	{"replay_26_break_glass", true, []string{
 		"raise_level_26", "create_organization", "update_organization_6", "create_user", "delete_user_2", "clear_break_glass_mark",
 	}},
-	{"replay_26_restored", false, []string{ // access is restored before the upgrade, and made manual after it
+	{"replay_26_restored", true, []string{ // access is restored before the upgrade, and made manual after it
 		"raise_level_8", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
 		"create_user", "change_grants", "create_group", "update_group", "put_access", "delete_group", "restore_loss_2",
 		"raise_level_26", "remind_restored", "keep_restored",
 	}},
-	{"replay_26_client_keys", false, []string{"raise_level_26", "use_client_assertion", "put_settings_6"}},
-	{"replay_26_link_batch", false, []string{
+	{"replay_26_client_keys", true, []string{"raise_level_26", "use_client_assertion", "put_settings_6"}},
+	{"replay_26_link_batch", true, []string{
 		"raise_level_26", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "delete_link_4",
 	}},
-	{"replay_26_teams", false, []string{
+	{"replay_26_teams", true, []string{
 		"raise_level_26", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
 	}},
-	{"replay_26", false, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
+	{"replay_26", true, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// The command kinds, fields and rules of a released level never change. All unreleased work shares the last level.
+// The command kinds, fields and rules of a released level never change. All unreleased work shares one level after them.
 const (
 	First = 1 // a new ledger, and the data from before v0.2
 	V0_2  = 2
