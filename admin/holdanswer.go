@@ -309,18 +309,33 @@ func describeLink(
 	}
 	out.SignsIn = out.SignsIn && after.CanAcceptInvitation(user, next.Timestamp())
 	out.Renamed, out.Deleted = describeRelease(c.Release)
-	ended := slices.Collect(before.LinksOf(c.User))
-	for _, subject := range append([]string{c.Subject}, c.Retires...) {
-		if link, ok := before.Link(c.Connection, connection.Issuer, subject); ok && link.User != c.User {
-			ended = append(ended, link)
-		}
-	}
-	for _, link := range ended {
-		if kept, ok := after.Link(link.Connection, link.Issuer, link.Subject); !ok || kept.User != link.User {
-			out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
-		}
-	}
+	users := append(findUsersOfAccount(before, connection.Issuer, append([]string{c.Subject}, c.Retires...)...), c.User)
+	out.Unlinked = listEndedLinks(before, after, users)
 	return out, nil
+}
+
+// findUsersOfAccount returns the users to whom an account is linked, at any connection and under any of its subjects.
+func findUsersOfAccount(o *state.Organization, issuer string, subjects ...string) (users []directory.ResourceID) {
+	for connection := range o.Connections() {
+		for _, subject := range subjects {
+			if link, ok := o.Link(connection.ID, issuer, subject); ok {
+				users = append(users, link.User)
+			}
+		}
+	}
+	return users
+}
+
+// listEndedLinks returns the links that the given users lose.
+func listEndedLinks(before, after *state.Organization, users []directory.ResourceID) (ended []api.Link) {
+	for _, user := range slices.Compact(slices.Sorted(slices.Values(users))) {
+		for link := range before.LinksOf(user) {
+			if kept, ok := after.Link(link.Connection, link.Issuer, link.Subject); !ok || kept.User != user {
+				ended = append(ended, toAPILinkedAccount(before, link))
+			}
+		}
+	}
+	return ended
 }
 
 func describeRelease(r command.Release) (renamed, deleted string) {
@@ -341,12 +356,7 @@ func describeGoogleAnswer(
 		out.User, out.UserName, out.SignsIn = string(user.ID), user.UserName, match.Decide(next, connection, id).Refusal == 0
 		out.SignsIn = out.SignsIn && after.CanAcceptInvitation(user, next.Timestamp())
 	}
-	for _, user := range slices.Compact(slices.Sorted(slices.Values(append([]directory.ResourceID{a.User}, hold.Candidates...)))) {
-		for link := range before.LinksOf(user) {
-			if _, isKept := after.Link(link.Connection, link.Issuer, link.Subject); !isKept {
-				out.Unlinked = append(out.Unlinked, toAPILinkedAccount(before, link))
-			}
-		}
-	}
+	users := append(findUsersOfAccount(before, directory.GoogleIssuer, hold.Subject), a.User)
+	out.Unlinked = listEndedLinks(before, after, append(users, hold.Candidates...))
 	return out
 }

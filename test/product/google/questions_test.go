@@ -251,3 +251,19 @@ func TestQuestions_ofASignInReportAnAccountThatIsDeleted(t *testing.T) {
 	w.change(remove, "ann")
 	w.wantFinding(w.Sync(), "suspended_has_access", 1, address("ann"))
 }
+
+func TestLink_announcesTheLinkThatEndsAtAnotherConnection(t *testing.T) {
+	w := newAskingWorkspace(t, "ann")
+	other, first := w.addUser(directory.SourceJIT, "other", ""), w.Connection
+	w.Connection = "second"
+	w.PutGoogleConnection("client-second", "client secret")
+	w.Propose(&command.LinkAccount{Connection: "second", Subject: id("ann"), User: other})
+
+	for _, dryRun := range []bool{true, false} {
+		link := api.NewLink{Connection: string(first), Subject: id("ann"), DryRun: dryRun}
+		ended := regiontest.MustRunAsOwner(w.Tenant, do.CreateLink, link, string(userID("ann"))).Unlinked
+		if _, isLinked := w.State().LinkOf(other, "second"); isLinked != dryRun || len(ended) != 1 || ended[0].User != string(other) {
+			t.Errorf("dry run: %t; the other user is linked: %t; the ended links are %+v", dryRun, isLinked, ended)
+		}
+	}
+}
