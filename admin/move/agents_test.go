@@ -11,9 +11,13 @@ import (
 )
 
 func (c *cluster) registerApplication(id directory.ApplicationID, forAgents bool) {
-	c.log.MustApply("", &command.PutApplication{ID: id, ApplicationFields: directory.ApplicationFields{
+	put := &command.PutApplication{ID: id, ApplicationFields: directory.ApplicationFields{
 		Name: string(id), RedirectURIs: []string{"http://127.0.0.1/"}, AgentGrants: forAgents,
-	}})
+	}}
+	if old, exists := c.view().Application(id); exists {
+		put.ExpectVersion = old.Version
+	}
+	c.log.MustApply("", put)
 }
 
 func TestAgentGrant_isNeitherCopiedNorMoved(t *testing.T) {
@@ -61,5 +65,28 @@ func TestMove_liftsNoBanOnAgents(t *testing.T) {
 		if o, _ = to.view().Organization(acme); !slices.Equal(o.Record().ForbiddenApplications, test.after) {
 			t.Errorf("the bans %v became %v, want %v", test.before, o.Record().ForbiddenApplications, test.after)
 		}
+	}
+}
+
+func TestMove_isRefusedIfABanWouldBeLost(t *testing.T) {
+	from, to := newSourceCluster(t, 0), newCluster(t, "eu", "two")
+	from.registerApplication("old", false)
+	to.registerApplication("assistant", false)
+	o, _ := from.view().Organization(acme)
+	fields := command.OrganizationFields(o.Record().OrganizationFields)
+	fields.ForbiddenApplications = []string{"deleted", "old"}
+	from.log.MustApply(acme, &command.UpdateOrganization{OrganizationFields: fields})
+	from.requestAndConsentToMove(to)
+	wantError(t, "forbids application old")(from.createArchive(t.Context(), operator, api.ArchiveOrder{}))
+
+	from.registerApplication("old", true)
+	must(from.freezeOrganization(t.Context(), operator, none))
+	final := parseEnvelopes(from.writeArchive(api.ArchiveOrder{}))
+	wantError(t, "the new cluster has none")(to.importArchive(final))
+
+	to.registerApplication("assistant", true)
+	must(to.importArchive(final))
+	if o, _ = to.view().Organization(acme); !o.Record().ForbidsApplication("assistant") {
+		t.Errorf("the bans are %v", o.Record().ForbiddenApplications)
 	}
 }

@@ -82,6 +82,9 @@ func (s *Service) prepareArchive(ctx context.Context, call api.Call, note *comma
 		a.purpose, a.index.Frozen, a.index.Tasks = movePurpose(&s.Region, to), move.Frozen, listManualTasks(view, live,
 			&s.Region, to)
 		a.index.NeedsProductLogin = view.Settings().HasProductLogin() && live.UserCount(directory.SourceInvited) > 0
+		if a.index.ForbidsAgents, err = checkBansCanMove(view, live.Record()); err != nil {
+			return nil, err
+		}
 		for c := range live.Connections() {
 			if a.purpose == state.ForAnotherRegion && c.Legacy.HasKey() { // Other organizations may share the key.
 				return nil, conflictErrorf("connection %s has a legacy key, which cannot leave the region; retire the key first", c.ID)

@@ -10,7 +10,7 @@ import (
 )
 
 // checkNoKeyOfTestCopy refuses a real organization while a key or a console link is limited to its deleted test copy. Both have the
-// same ID, so whoever was trusted only with anonymized data would get the real data.
+// same ID, so a key that was meant for anonymized data would give access to the real data.
 func (s *Service) checkNoKeyOfTestCopy(view *state.View, id directory.OrganizationID) error {
 	tombstone := view.Tombstone(id)
 	if wasTestCopy := tombstone.Detailed && !tombstone.Original; !wasTestCopy {

@@ -29,6 +29,7 @@ type archiveIndex struct {
 	Tasks   []api.MoveTask  `json:"tasks"`
 
 	NeedsProductLogin bool `json:"needs_product_login,omitempty"` // the organization has users who sign in only at the product
+	ForbidsAgents     bool `json:"forbids_agents,omitempty"`      // an owner has forbidden an application that still exists
 }
 
 // secret is a decrypted secret in the archive index. Secrets are kept apart from their records, so that re-encrypting

@@ -117,7 +117,7 @@ func (s *Service) newArriveCommand(id directory.OrganizationID, x *archiveIndex,
 const startOverHint = "to start over, unfreeze the organization in the source cluster and repeat the move"
 
 // checkImportable rejects an archive that this cluster cannot read yet. It also rejects an outdated archive that would
-// bring back erased or revoked data, and one whose users could bypass the product's login.
+// bring back erased or revoked data, and one that would lose the product's login or a ban on agents.
 func (s *Service) checkImportable(view *state.View, id directory.OrganizationID, x *archiveIndex) error {
 	if err := levels.CheckReleased(x.Level); err != nil {
 		return conflictErrorf("%s", err)
@@ -139,6 +139,8 @@ func (s *Service) checkImportable(view *state.View, id directory.OrganizationID,
 		return errQuiet
 	case x.NeedsProductLogin && !view.Settings().HasProductLogin():
 		return conflictErrorf("the organization's invited users sign in at the product, and emailed codes would bypass that login in the new cluster; set product_login_url there with 'domicile settings set', and repeat the move")
+	case x.ForbidsAgents && !hasApplicationForAgents(view):
+		return conflictErrorf("the organization forbids an application for agents, and the new cluster has none to which the ban could apply; register the application there with agent_grants, or lift the ban with 'domicile agent allow', and repeat the move")
 	case created+directory.ArchiveTTL < directory.Time(s.Now().UnixMicro()):
 		return conflictErrorf("the archive's data is more than a week old; " + startOverHint)
 	case move.State == directory.MoveLeft && created <= move.Modified:
