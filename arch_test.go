@@ -55,7 +55,7 @@ var importTable = map[string][]string{
 	"internal/ui":      {"internal/message"},
 
 	"fsm":           {"fsm/command", "fsm/feed", "fsm/dedup", "fsm/levels", "fsm/state", "fsm/wire", "fsm/directory"},
-	"fsm/directory": {"internal/idp", "internal/message", "internal/seal"},
+	"fsm/directory": {"internal/idp", "internal/loopback", "internal/message", "internal/seal"},
 	"fsm/levels":    {},
 	"fsm/wire":      {"fsm/levels"},
 	"fsm/tree":      {"fsm/directory"},
@@ -112,7 +112,7 @@ var importTable = map[string][]string{
 
 	"cmd/domicile/node/jobs": append([]string{"admin/access", "oidc/match"}, serviceImports...),
 
-	"cmd/domicile/mirror": {"internal/api", "internal/pause", "internal/seal"}, // a client that uses only the region's API
+	"cmd/domicile/mirror": {"internal/api", "internal/loopback", "internal/pause", "internal/seal"}, // a client that uses only the region's API
 
 	"cmd":             {everything},
 	"test":            {everything},

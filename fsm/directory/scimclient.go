@@ -1,10 +1,10 @@
 package directory
 
 import (
-	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
+
+	"domicile/internal/loopback"
 )
 
 const (
@@ -129,12 +129,12 @@ func (scimclient *SCIMClient) HasRedirectURI(uri string) bool {
 
 // validateRedirectURI checks that uri is absolute and has no user info or fragment (RFC 6749 §3.1.2). It must use https,
 // or http on a loopback address (RFC 8252 §7.3).
-func validateRedirectURI(field, uri string) error { return validateWebURL(field, uri, isLoopback) }
+func validateRedirectURI(field, uri string) error { return validateWebURL(field, uri, loopback.IsHost) }
 
 // validateProductURL is like validateRedirectURI, but also allows http for the subdomains of localhost (RFC 6761 §6.3). A product
 // needs such a name to share a site with the sign-in page of the development mode.
 func validateProductURL(field, uri string) error {
-	return validateWebURL(field, uri, func(host string) bool { return isLoopback(host) || strings.HasSuffix(host, ".localhost") })
+	return validateWebURL(field, uri, loopback.IsBrowserHost)
 }
 
 func validateWebURL(field, uri string, allowsHTTP func(host string) bool) error {
@@ -150,9 +150,4 @@ func validateWebURL(field, uri string, allowsHTTP func(host string) bool) error 
 		return Errorf(KindInvalid, field, "redirect URI %q must use https, or http on a loopback address", uri)
 	}
 	return nil
-}
-
-func isLoopback(host string) bool {
-	address, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && address.IsLoopback()
 }

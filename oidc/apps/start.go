@@ -3,13 +3,12 @@ package apps
 import (
 	"cmp"
 	"context"
-	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
+	"domicile/internal/loopback"
 )
 
 // ApplicationLink describes an application that users can be sent to.
@@ -95,11 +94,7 @@ func (s *Service) HasAgentGrants(ctx context.Context, id directory.ApplicationID
 
 func isLoopback(origin string) bool {
 	u, err := url.Parse(origin)
-	if err != nil {
-		return false
-	}
-	address, _ := netip.ParseAddr(u.Hostname())
-	return address.IsLoopback() || u.Hostname() == "localhost" || strings.HasSuffix(u.Hostname(), ".localhost")
+	return err == nil && loopback.IsBrowserHost(u.Hostname())
 }
 
 func hasPort(origin string) bool {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"domicile/internal/loopback"
 )
 
 const defaultPeerPort = "7946"
@@ -73,11 +75,6 @@ func (n Node) Host() string {
 	return host
 }
 
-func (n Node) isLoopback() bool {
-	ip, _ := netip.ParseAddr(n.Host())
-	return ip.IsLoopback() || n.Host() == "localhost"
-}
-
 // checkNodes returns an error unless the nodes can form one region.
 func checkNodes(nodes []Node) error {
 	if len(nodes) == 0 {
@@ -96,7 +93,7 @@ func checkNodes(nodes []Node) error {
 				return fmt.Errorf("node %s is listed twice", n.Name)
 			case other.Address == n.Address:
 				return fmt.Errorf("nodes %s and %s have the same address, %s", other.Name, n.Name, n.Address)
-			case other.isLoopback() != n.isLoopback():
+			case loopback.IsHost(other.Host()) != loopback.IsHost(n.Host()):
 				return fmt.Errorf("nodes %s and %s cannot reach each other, because one has a loopback address", other.Name, n.Name)
 			}
 		}

@@ -2,22 +2,22 @@ package mirror
 
 import (
 	"errors"
-	"net/netip"
+	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
+
+	"domicile/internal/loopback"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-var sslModeParameter = regexp.MustCompile(`[?&]sslmode=[^&]`)
-
 // checkTLSIsChosen rejects the driver's default for a database on another machine. That default verifies nothing and falls back to
 // plain text, so anyone on the network path could pose as the database and receive the users' data.
 func checkTLSIsChosen(config *pgx.ConnConfig) error {
-	if sslModeParameter.MatchString(config.ConnString()) || os.Getenv("PGSSLMODE") != "" {
+	_, query, _ := strings.CutLast(config.ConnString(), "?")
+	if parameters, _ := url.ParseQuery(query); parameters.Get("sslmode") != "" || os.Getenv("PGSSLMODE") != "" {
 		return nil
 	}
 	attempts := append([]*pgconn.FallbackConfig{{Host: config.Host, TLSConfig: config.TLSConfig}}, config.Fallbacks...)
@@ -29,7 +29,6 @@ func checkTLSIsChosen(config *pgx.ConnConfig) error {
 }
 
 func isLocalHost(host string) bool {
-	address, _ := netip.ParseAddr(host)
 	isSocketDirectory := strings.HasPrefix(host, "/")
-	return isSocketDirectory || host == "localhost" || address.IsLoopback()
+	return isSocketDirectory || loopback.IsHost(host)
 }
