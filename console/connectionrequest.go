@@ -15,8 +15,6 @@ type connectionRequestData struct {
 	api.ConnectionRequest
 	Form  connectPageData
 	IsNew bool // the request would create a connection rather than change one
-	// IsReplaced reports whether the request is disabled, and its connection has another active request.
-	IsReplaced bool
 	// OffersDomain reports whether the form has a domain that is not saved yet; see paramAddDomain.
 	OffersDomain bool
 	// AcceptsAssertions reports whether the connection that the request changes accepts identity assertions.
@@ -30,7 +28,7 @@ func (r connectionRequestData) Editable() bool { return r.State != "active" && r
 
 // CanEnableAgain reports whether the operator can enable the connection through this disabled request.
 func (r connectionRequestData) CanEnableAgain() bool {
-	return r.State == "disabled" && !r.Outdated && !r.IsReplaced
+	return r.State == "disabled" && !r.Outdated && !r.Superseded
 }
 
 // ActivatedAutomatically reports whether the request was activated without a review.
@@ -88,18 +86,7 @@ func loadConnectionRequest(req *Request) (connectionRequestData, error) {
 	data.Form.RemovesLegacy = data.RemovesLegacy()
 	form.InitialValues.Set("domains", strings.Join(data.domainNames(), "\n"))
 	data.OffersDomain = addOfferedDomain(req, form.InitialValues)
-	data.IsReplaced, err = isRequestReplaced(req, &request)
-	return data, err
-}
-
-func isRequestReplaced(req *Request, request *api.ConnectionRequest) (bool, error) {
-	if request.State != "disabled" {
-		return false, nil
-	}
-	list, err := runOp(req, api.Do.ListConnectionRequests, api.None{})
-	return slices.ContainsFunc(list.Requests, func(other api.ConnectionRequest) bool {
-		return other.Connection == request.Connection && other.State == "active"
-	}), err
+	return data, nil
 }
 
 func editConnectionRequest(req *Request) (Result, error) {

@@ -118,6 +118,7 @@ func (s *Service) toAPIConnectionRequest(
 		Version:          r.Version,
 		Tested:           r.Tested.UTCOrNil(),
 		Outdated:         view.IsRequestOutdated(o, r),
+		Superseded:       r.State == directory.ConnectionRequestDisabled && o.IsRequestSuperseded(r),
 		TakesOver:        takesOverUsers(o, r),
 		Domains: collections.Map(r.Domains, func(name string) api.ConnectionRequestDomain {
 			claim := newDomainClaim(o, name)

@@ -83,6 +83,7 @@ type ConnectionRequest struct {
 
 	Tested       *time.Time `json:"tested_at,omitempty" label:"tested" doc:"When a test sign-in last passed. Omitted if none has passed since the request was last edited, or since a sign-in setting that it takes from the connection changed."`
 	Outdated     bool       `json:"outdated,omitempty" label:"outdated" doc:"Whether the connection was deleted or its identity provider was replaced after the request was saved. Submitting, approving, activating or enabling such a request fails with 409."`
+	Superseded   bool       `json:"superseded,omitempty" label:"superseded" doc:"Whether the request is disabled, and its connection was deleted or has another active request. Enabling such a request fails with 409."`
 	TakesOver    bool       `json:"takes_over_users,omitempty" label:"takes over users" doc:"Whether the request lists a domain whose users have signed in through another connection. Test such a request before you activate it."`
 	AutoActivate bool       `json:"auto_activate,omitempty" label:"auto-activate" doc:"Whether the request will be activated automatically once it is submitted and tested, and its domains are verified."`
 	ReviewReason string     `json:"review_reason,omitempty" label:"review reason" is:"enum=not_first_connection|suspended|break_glass|shared_callback|assertion_issuer|no_domains|plan|reviewed|revoked|owners|users" doc:"Why the request needs a review although the region's auto_activate setting is on."`
