@@ -272,17 +272,15 @@ func transferLeadershipToFrozenFollower(ctx context.Context, t *trial) error {
 	}
 	frozen := t.cluster.nodesExcept(leader)[t.rng.IntN(2)]
 	t.beginFault(frozen, faultCrash)
-	if err := frozen.node.Signal(syscall.SIGSTOP); err != nil {
-		return err
-	}
-	const transfer = "/leader/transfer"
-	if t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer+"?to="+frozen.node.Name, nil, nil) == nil {
-		err = fmt.Errorf("%s became the leader while it was frozen", frozen.node.Name)
-	}
-	err = errors.Join(err, t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer, nil, nil),
-		t.awaitNewLeader(ctx, leader, frozen))
-	t.stopMeasuring()
-	return errors.Join(err, frozen.node.Signal(syscall.SIGCONT))
+	return frozen.whileFrozen(func() (err error) {
+		defer t.stopMeasuring()
+		const transfer = "/leader/transfer"
+		if t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer+"?to="+frozen.node.Name, nil, nil) == nil {
+			err = fmt.Errorf("%s became the leader while it was frozen", frozen.node.Name)
+		}
+		return errors.Join(err, t.cluster.region.CallAdmin(ctx, leader.node, http.MethodPost, transfer, nil, nil),
+			t.awaitNewLeader(ctx, leader, frozen))
+	})
 }
 
 func pauseLeader(ctx context.Context, t *trial) error {
@@ -291,11 +289,7 @@ func pauseLeader(ctx context.Context, t *trial) error {
 		return err
 	}
 	t.beginFault(leader, faultCrash)
-	if err := leader.node.Signal(syscall.SIGSTOP); err != nil {
-		return err
-	}
-	err = errors.Join(sleep(ctx, 10*time.Second), t.awaitNewLeader(ctx, leader))
-	return errors.Join(err, leader.node.Signal(syscall.SIGCONT))
+	return leader.whileFrozen(func() error { return errors.Join(sleep(ctx, 10*time.Second), t.awaitNewLeader(ctx, leader)) })
 }
 
 // partitionDuration is how long a partition lasts. It exceeds the time that a node waits for a leader before returning

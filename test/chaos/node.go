@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"domicile/test/region"
@@ -30,6 +32,7 @@ type testNode struct {
 	lastFault   atomic.Int32 // faultKind of the last fault that ended
 	faultEnded  atomic.Int64 // when the last fault ended, in Unix nanoseconds
 	restartedAt atomic.Int64 // when the node was last restarted, in Unix nanoseconds
+	waryUntil   atomic.Int64 // until when the node may refuse writes because it was frozen, in Unix nanoseconds
 }
 
 func newTestNode(index int, node *region.Node) *testNode {
@@ -46,6 +49,18 @@ func (tn *testNode) endFault() {
 		tn.lastFault.Store(previous)
 		tn.faultEnded.Store(time.Now().UnixNano())
 	}
+}
+
+// whileFrozen stops the node's process for the duration of a function.
+func (tn *testNode) whileFrozen(do func() error) error {
+	began := time.Now()
+	if err := tn.node.Signal(syscall.SIGSTOP); err != nil {
+		return err
+	}
+	err := do()
+	// The node suspects requests for one second longer than it stood still. The other second allows for slow scheduling.
+	tn.waryUntil.Store(time.Now().Add(time.Since(began) + 2*time.Second).UnixNano())
+	return errors.Join(err, tn.node.Signal(syscall.SIGCONT))
 }
 
 // faultSince returns the fault that has affected the node since the given time, or faultNone if there was none.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 )
@@ -135,9 +136,14 @@ func (r *recorder) record(o completedRequest) {
 	}
 }
 
+// isRefusedAfterFreeze reports whether a node that the test has just frozen refused a write that could undo a newer one.
+func (o *completedRequest) isRefusedAfterFreeze() bool {
+	return strings.Contains(string(o.response.body), "while a server was paused") && o.began.UnixNano() < o.target.waryUntil.Load()
+}
+
 // describeOutcomeProblem returns a description of the problem with a request's outcome, or "" if the outcome is acceptable. A
-// healthy node may return 503 in only two cases: the request took at least minLeaderWait, or the region has not
-// acknowledged a write for that long.
+// healthy node may return 503 in only three cases: the request took at least minLeaderWait, the region has not
+// acknowledged a write for that long, or the node was frozen shortly before.
 func describeOutcomeProblem(o *completedRequest, fault faultKind, lastAck time.Time) string {
 	waited := o.ended.Sub(o.began)
 	if !lastAck.IsZero() {
@@ -152,7 +158,7 @@ func describeOutcomeProblem(o *completedRequest, fault faultKind, lastAck time.T
 		if o.response.retryAfter < 0 {
 			return fmt.Sprintf("503 without Retry-After: %.300s", o.response.body)
 		}
-		if (fault == faultNone || fault == faultShutdown && !o.sticky) && waited < minLeaderWait {
+		if (fault == faultNone || fault == faultShutdown && !o.sticky) && waited < minLeaderWait && !o.isRefusedAfterFreeze() {
 			return fmt.Sprintf("503 after %s, long before the timeout: %.300s",
 				o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
 		}

@@ -108,3 +108,20 @@ func TestNode_tracksFaults(t *testing.T) {
 		t.Error("a fault is reported for a request that began after the fault ended")
 	}
 }
+
+func TestDescribeOutcomeProblem_allowsOnlyThePausesRefusalAfterAFreeze(t *testing.T) {
+	const paused = "the request may have waited while a server was paused"
+	now, target := time.Now(), new(testNode)
+	target.waryUntil.Store(now.UnixNano())
+	for _, test := range []struct {
+		body    string
+		began   time.Time
+		allowed bool
+	}{{paused, now.Add(-time.Second), true}, {paused, now.Add(time.Second), false}, {"no leader", now.Add(-time.Second), false}} {
+		refusal := response{outcome: outcomeUnavailable, status: 503, body: []byte(test.body)}
+		o := &completedRequest{target: target, response: refusal, began: test.began, ended: test.began}
+		if problem := describeOutcomeProblem(o, faultNone, test.began); (problem == "") != test.allowed {
+			t.Errorf("%+v: the problem is %q", test, problem)
+		}
+	}
+}
