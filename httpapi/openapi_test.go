@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"domicile/fsm/directory"
+	"domicile/httpapi/openapi"
+	"domicile/internal/api"
 )
 
 var openAPIOutput = flag.String("openapi", "", "file to write the OpenAPI document to, for make openapi")
@@ -211,5 +213,12 @@ func TestErrorKinds_haveStatusAndTitle(t *testing.T) {
 	if httpErr := toHTTPError(directory.Errorf(200, "f", "d")); httpErr.status != http.StatusInternalServerError ||
 		httpErr.detail == "d" {
 		t.Errorf("an unknown kind is %+v", httpErr)
+	}
+}
+
+// Restoring the access of 100,000 users can take longer than an ordinary request may.
+func TestRestoreLoss_hasTheTimeoutOfSlowOperations(t *testing.T) {
+	if got := routeClassForOperation(&openapi.Route{Spec: api.Do.RestoreLoss.Spec}).timeout; got != api.SlowTimeout {
+		t.Errorf("the timeout is %s", got)
 	}
 }

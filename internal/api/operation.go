@@ -123,7 +123,7 @@ type Spec struct {
 	FromQuery         bool
 	OptionalBody      bool
 	Large             bool
-	Slow              bool // a request may take up to SlowTimeout, because it copies an organization with all of its history
+	Slow              bool // a request may take up to SlowTimeout, because it works on a whole organization
 	LongRunning       bool
 	CallsExternalHost bool
 	AfterMove         bool
