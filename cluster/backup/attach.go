@@ -57,7 +57,7 @@ func (s *Shipper) attach(ctx context.Context, own uint64) (*cursor, error) {
 		return &cursor{last.folder, len(index.files[last.folder]), span.From, time.Now()}, nil
 	}
 	// A deposed leader may lack the entries of its successor. It learns that its term has ended while it takes the backup.
-	base, err := s.Scheduler.findBase(ctx, location.lineage, s.has)
+	base, err := s.Scheduler.findBase(ctx, location.list, location.lineage, s.has)
 	if err != nil || ctx.Err() != nil {
 		return nil, errors.Join(err, ctx.Err())
 	}

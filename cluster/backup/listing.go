@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // listing describes the files in a backup location.
@@ -39,4 +40,14 @@ func (list listing) hasKeepFile(b Backup) bool {
 // backupsWithoutKeepFile returns the backups that are not protected from deletion, newest first.
 func (list listing) backupsWithoutKeepFile() []Backup {
 	return slices.DeleteFunc(slices.Clone(list.backups), list.hasKeepFile)
+}
+
+// newestTime returns the time of the newest backup that is not from the future, or the zero time if there is none.
+func (list listing) newestTime(now time.Time) time.Time {
+	for _, b := range list.backups {
+		if !isFromFuture(b.At, now) {
+			return b.At
+		}
+	}
+	return time.Time{}
 }

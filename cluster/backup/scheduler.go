@@ -21,8 +21,9 @@ type Scheduler struct {
 	blocked      atomic.Value // the BlockReason from the last run
 	warnVersions sync.Once    // ensures that VersionsWarning is logged only once
 
-	mu   sync.Mutex     // held during a run, so that the schedule and the shipper do not each take a backup
-	base state.Position // just before the last backup that this node has taken; guarded by mu
+	mu     sync.Mutex     // held during a run, so that the schedule and the shipper do not each take a backup
+	base   state.Position // just before the last backup that this node has taken; guarded by mu
+	baseAt time.Time      // the time in that backup's name; guarded by mu
 }
 
 // Config configures a Scheduler.
@@ -121,7 +122,7 @@ func (s *Scheduler) run(ctx context.Context) error {
 		s.verifyAndRecordExistingBackup(ctx, files[0], lineage)
 	}
 	if !s.hasRecentBackup() {
-		if err := s.backUp(ctx, lineage); err != nil {
+		if err := s.backUp(ctx, lineage, s.Now()); err != nil {
 			return err
 		}
 	}
@@ -129,26 +130,33 @@ func (s *Scheduler) run(ctx context.Context) error {
 }
 
 // backUp takes a backup. The caller must hold s.mu.
-func (s *Scheduler) backUp(ctx context.Context, lineage Lineage) error {
-	created, err := s.Add(ctx, s.Now(), s.Take)
+func (s *Scheduler) backUp(ctx context.Context, lineage Lineage, at time.Time) error {
+	created, err := s.Add(ctx, at, s.Take)
 	if err != nil {
 		return err
 	}
 	s.lastVerified.Store(created.At.Unix())
-	s.base = lineage.Position
+	s.base, s.baseAt = lineage.Position, created.At
 	return nil
 }
 
-// findBase returns a position from which a log would continue a backup. It takes a backup unless the last one's position is usable.
-func (s *Scheduler) findBase(ctx context.Context, lineage Lineage, isUsable func(state.Position) bool) (state.Position, error) {
+// findBase returns a position from which a log would continue the newest backup. It takes a backup unless its last one is
+// the newest and has a usable position.
+func (s *Scheduler) findBase(ctx context.Context, list listing, lineage Lineage, isUsable func(state.Position) bool) (state.Position, error) {
 	if err := lock(ctx, &s.mu); err != nil {
 		return state.Position{}, err
 	}
 	defer s.mu.Unlock()
-	if s.base != (state.Position{}) && isUsable(s.base) {
+	at, lastChange := s.Now(), lineage.Position.Time.UTC()
+	newest := list.newestTime(laterOf(at, lastChange))
+	if s.base != (state.Position{}) && isUsable(s.base) && !s.baseAt.Before(newest) {
 		return s.base, nil
 	}
-	err := s.backUp(ctx, lineage)
+	if at.Before(newest) {
+		// This clock is behind. A restore starts from the last name, and an older backup would lead it into the gap.
+		at = laterOf(newest.Add(time.Second), lastChange)
+	}
+	err := s.backUp(ctx, lineage, at)
 	return s.base, err
 }
 

@@ -104,6 +104,39 @@ func TestShipper_leaderWithoutTheLastEntriesBeginsWithBackup(t *testing.T) {
 	})
 }
 
+func TestShipper_generationOfLeaderWithSlowClockIsTheLatest(t *testing.T) {
+	for name, c := range map[string]struct {
+		behind      time.Duration
+		isScheduled bool
+	}{
+		"within the tolerance":     {behind: 29 * time.Second},
+		"by an hour":               {behind: time.Hour},
+		"after a scheduled backup": {behind: time.Hour, isScheduled: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLeader(t, func(t *testing.T, n *node) {
+				time.Sleep(10 * time.Minute)
+				_, err := n.store.Add(t.Context(), time.Now(), n.take)
+				n.check(err)
+				time.Sleep(5 * time.Second)
+				shipped := n.writeFiles(1)[0]
+				n.resign()
+				time.Sleep(time.Second)
+				n.apply(newOrganization()) // This is never shipped, so the next leader begins a generation.
+				next := n.startFrom(n.view())
+				next.Scheduler.Now = func() time.Time { return time.Now().Add(-c.behind) }
+				if c.isScheduled {
+					n.check(next.Scheduler.Run(t.Context()))
+				}
+				next.lead()
+				next.writeFiles(1)
+				n.mustRestore(backup.Latest, next.view())
+				n.mustRestore(timeOf(shipped), shipped)
+			})
+		})
+	}
+}
+
 func TestShipper_catchesUpAfterOutage(t *testing.T) {
 	for _, fault := range []locationtest.Fault{locationtest.Full, locationtest.Down, locationtest.Hanging, locationtest.Mute} {
 		withLeader(t, func(t *testing.T, n *node) {
