@@ -53,8 +53,12 @@ func (s *Store) Replay(ctx context.Context, from *state.View, o ReplayOptions) (
 	}
 	r := &replay{ReplayOptions: o, index: index, at: from.Position()}
 	view, cause := from, unreadable
+	var ledger Replayer
 	if c != nil {
-		ledger := s.NewReplayer(from)
+		ledger = s.NewReplayer(from)
+	}
+	for next := c; next != nil; {
+		c = next
 		isDone, err := r.follow(ctx, c, ledger)
 		if r.at != from.Position() && (err == nil || errors.Is(err, errFork)) {
 			view = ledger.View()
@@ -67,7 +71,11 @@ func (s *Store) Replay(ctx context.Context, from *state.View, o ReplayOptions) (
 		case err != nil:
 			return nil, err
 		}
-		cause = c.unreadable
+		// A deposed leader can begin a generation while its successor continues the one before.
+		if next, unreadable, err = index.findChain(ctx, r.at); err != nil {
+			return nil, err
+		}
+		cause = cmp.Or(c.unreadable, unreadable)
 	}
 	goesOn, err := r.goesOn(ctx, c, view.LatestTimeRepair().Seq)
 	if err != nil || !goesOn {

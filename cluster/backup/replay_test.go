@@ -1,12 +1,15 @@
 package backup_test
 
 import (
+	"context"
+	"errors"
 	"io"
 	"slices"
 	"testing"
 	"time"
 
 	"domicile/cluster/backup"
+	"domicile/cluster/storage"
 	"domicile/fsm"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -92,6 +95,24 @@ func TestReplay_reportsGenerationWhoseBackupIsMissing(t *testing.T) {
 		next.lead()
 		n.check(n.location.Delete(t.Context(), n.list(".backup")[1]))
 		n.mustFindGap(backup.Latest, "missing", shipped)
+	})
+}
+
+func TestReplay_continuesAfterGenerationOfDeposedLeader(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		n.resign()
+		n.apply(newOrganization())
+		deposed := n.startFrom(n.view())
+		deposed.Scheduler.Take = func(_ context.Context, to io.WriteCloser) error {
+			return errors.Join(storage.WriteBackup(to, deposed.view(), n.keyring, identity), to.Close())
+		}
+		deposed.lead()
+		n.lead() // The new generation has no file yet, so this leader continues the old one.
+		deposed.follow(n.apply(newOrganization()))
+		deposed.resign()
+		views := n.writeFiles(2)
+		n.mustRestore(backup.Latest, views[1])
+		n.mustRestore(timeOf(views[0]), views[0])
 	})
 }
 
