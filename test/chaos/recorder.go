@@ -137,8 +137,10 @@ func (r *recorder) record(o completedRequest) {
 }
 
 // isRefusedAfterFreeze reports whether a node that the test has just frozen refused a write that could undo a newer one.
+// Deletions and reads must never be refused for that reason.
 func (o *completedRequest) isRefusedAfterFreeze() bool {
-	return strings.Contains(string(o.response.body), "while a server was paused") && o.began.UnixNano() < o.target.waryUntil.Load()
+	canUndo := o.kind == "count" || o.kind == "toggle" || o.kind == "create"
+	return canUndo && strings.Contains(string(o.response.body), "while a server was paused") && o.began.UnixNano() < o.target.waryUntil.Load()
 }
 
 // describeOutcomeProblem returns a description of the problem with a request's outcome, or "" if the outcome is acceptable. A

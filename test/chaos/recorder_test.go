@@ -114,12 +114,18 @@ func TestDescribeOutcomeProblem_allowsOnlyThePausesRefusalAfterAFreeze(t *testin
 	now, target := time.Now(), new(testNode)
 	target.waryUntil.Store(now.UnixNano())
 	for _, test := range []struct {
-		body    string
-		began   time.Time
-		allowed bool
-	}{{paused, now.Add(-time.Second), true}, {paused, now.Add(time.Second), false}, {"no leader", now.Add(-time.Second), false}} {
+		kind, body string
+		began      time.Time
+		allowed    bool
+	}{
+		{"count", paused, now.Add(-time.Second), true},
+		{"count", paused, now.Add(time.Second), false},
+		{"count", "no leader", now.Add(-time.Second), false},
+		{"delete", paused, now.Add(-time.Second), false},
+		{"find", paused, now.Add(-time.Second), false},
+	} {
 		refusal := response{outcome: outcomeUnavailable, status: 503, body: []byte(test.body)}
-		o := &completedRequest{target: target, response: refusal, began: test.began, ended: test.began}
+		o := &completedRequest{kind: test.kind, target: target, response: refusal, began: test.began, ended: test.began}
 		if problem := describeOutcomeProblem(o, faultNone, test.began); (problem == "") != test.allowed {
 			t.Errorf("%+v: the problem is %q", test, problem)
 		}
