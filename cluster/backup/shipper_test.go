@@ -349,3 +349,18 @@ func TestReplay_returnsStoredResultOfRetryFromBeforeTheBackup(t *testing.T) {
 		n.mustRestore(backup.Latest, n.view())
 	})
 }
+
+func TestShipper_backupOfLeaderWithSlowClockDoesNotStandForAnEarlierTime(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		time.Sleep(10 * time.Minute)
+		shipped := n.writeFiles(1)[0]
+		n.resign()
+		n.apply(newOrganization())
+		next := n.startFrom(n.view())
+		next.Scheduler.Now = func() time.Time { return time.Now().Add(-29 * time.Second) }
+		next.lead()
+		next.writeFiles(1)
+		n.mustRestore(backup.Latest, next.view())
+		n.mustRestore(timeOf(shipped), shipped)
+	})
+}

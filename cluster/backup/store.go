@@ -122,9 +122,13 @@ func (s *Store) add(ctx context.Context, now time.Time, ahead time.Duration, tak
 		return Backup{}, ErrBusy
 	}
 	defer s.adding.Unlock()
-	list, _, err := s.checkCanWrite(ctx)
+	list, lineage, err := s.checkCanWrite(ctx)
 	if err != nil {
 		return Backup{}, err
+	}
+	// If this clock is behind, a restore to a time before the last change must not select this backup.
+	if lastChange := lineage.Position.Time.UTC(); !isFromFuture(lastChange, now) {
+		now = laterOf(now, lastChange)
 	}
 	now = now.UTC().Truncate(time.Second)
 	for hasBackupAt(list.backups, now) || list.hasKeepFile(Backup{Name: backupFileName(s.Identity.Region, now)}) {
