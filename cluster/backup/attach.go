@@ -47,7 +47,8 @@ func (s *Shipper) attach(ctx context.Context, own uint64) (*cursor, error) {
 	}
 	var foreign string
 	span, continues := s.after(last.endsAt, 0)
-	if isOvertaken := own != 0 && last.folder.generation > own; !continues && (isOvertaken || isLater(last.to, last.time, oldest)) {
+	isOvertaken := own != 0 && last.folder.generation > own
+	if !continues && (isOvertaken || isLater(last.to, last.time, oldest)) && !index.isContinued(ctx, last) {
 		foreign = last.path()
 	} else {
 		foreign = s.findForeignBackup(ctx, location.list, location.lineage, newest.began, oldest)

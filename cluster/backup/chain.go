@@ -48,6 +48,16 @@ func (x *logIndex) findChain(ctx context.Context, from state.Position) (_ *chain
 	return nil, unreadable, nil
 }
 
+// isContinued reports whether any generation is known to continue a file. That is so for the last file of a deposed leader.
+func (x *logIndex) isContinued(ctx context.Context, f logFile) bool {
+	read := x.store.readLogFiles(ctx, []logFile{f})[0]
+	if read.err != nil {
+		return false
+	}
+	c, _, _ := x.findChain(ctx, read.End())
+	return c != nil
+}
+
 // next returns the entry that follows a position. It reports false if there is none.
 func (c *chain) next(ctx context.Context, from state.Position) (link, bool, error) {
 	if err := c.load(ctx, from); err != nil {

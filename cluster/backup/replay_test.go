@@ -113,6 +113,12 @@ func TestReplay_continuesAfterGenerationOfDeposedLeader(t *testing.T) {
 		views := n.writeFiles(2)
 		n.mustRestore(backup.Latest, views[1])
 		n.mustRestore(timeOf(views[0]), views[0])
+
+		time.Sleep(2 * time.Minute) // The deposed leader's last entry leaves the queue before the location is checked again.
+		n.writeFiles(2)
+		if n.mustRestore(backup.Latest, n.view()); n.HasSeenOtherHistory() {
+			t.Error("the deposed leader's generation raised an alert")
+		}
 	})
 }
 
