@@ -19,8 +19,7 @@ const (
 	timeFormat = "20060102T150405Z"
 )
 
-// backupFileName returns the file name of a backup. The name consists of the region and the backup's creation time in
-// UTC.
+// backupFileName returns the file name of a backup. The name consists of the region and the backup's time in UTC.
 func backupFileName(region string, at time.Time) string {
 	return region + "-" + at.UTC().Format(timeFormat) + extension
 }

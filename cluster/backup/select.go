@@ -140,7 +140,7 @@ func checkFutureBackup(first Entry, others []Entry, now time.Time) error {
 	i := slices.IndexFunc(others, func(e Entry) bool {
 		return e.Err == nil && e.Header.Founded.Equal(first.Header.Founded) && e.Header.Seq > first.Header.Seq
 	})
-	if i < 0 || !first.At.After(now.Add(maxAhead)) {
+	if i < 0 || !isFromFuture(first.At, now) {
 		return nil
 	}
 	return fmt.Errorf("backup %s has a time in the future, and fewer changes than %s; select a backup by its file name",
