@@ -15,6 +15,7 @@ type Operation interface {
 	Allows(api.Caller) bool
 	Needs() api.Permission
 	Endpoint(organization, id string) string
+	IsSlow() bool
 }
 
 // anyCaller allows every caller with any access. A page that requires it must check what it shows.
@@ -23,6 +24,7 @@ type anyCaller struct{}
 func (anyCaller) Allows(caller api.Caller) bool { return caller.Authority != 0 }
 func (anyCaller) Needs() api.Permission         { return api.Permission{MinAuthority: api.Person} }
 func (anyCaller) Endpoint(_, _ string) string   { return "" }
+func (anyCaller) IsSlow() bool                  { return false }
 
 // anyOf allows a caller who may run one of the operations. A refusal names the permission of the last one.
 type anyOf []Operation
@@ -33,6 +35,7 @@ func (all anyOf) Allows(caller api.Caller) bool {
 
 func (all anyOf) Needs() api.Permission                   { return all[len(all)-1].Needs() }
 func (all anyOf) Endpoint(organization, id string) string { return all[0].Endpoint(organization, id) }
+func (all anyOf) IsSlow() bool                            { return slices.ContainsFunc(all, Operation.IsSlow) }
 
 // forStaff limits an operation to the operator and to console links. With an operation that reads, it shows them a page of settings
 // that the organization's own callers see only if they can change it.

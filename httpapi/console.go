@@ -267,6 +267,12 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 		if err := req.Authorize(button.Requires); err != nil {
 			return srv.renderPageWithErrors(c, all, page, req, err, "")
 		}
+		if button.Requires.IsSlow() { // A context's deadline cannot be extended, so the action gets a new one.
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(req.Context), api.SlowTimeout)
+			defer cancel()
+			req.Context, c.Request = ctx, c.Request.WithContext(ctx)
+			extendDeadlines(c, api.SlowTimeout)
+		}
 		if page.CallsExternalHost {
 			if err := srv.checkOutboundLimit(req.Organization.ID); err != nil {
 				return err

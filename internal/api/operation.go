@@ -140,6 +140,9 @@ func (s Spec) Allows(caller Caller) bool {
 // Needs returns the permission that the operation requires.
 func (s Spec) Needs() Permission { return s.Permission }
 
+// IsSlow reports whether a request may take up to SlowTimeout.
+func (s Spec) IsSlow() bool { return s.Slow }
+
 // Endpoint returns the method and path of the operation, with the given organization and resource ID filled in.
 func (s Spec) Endpoint(organization, id string) string {
 	path := strings.Replace(s.Path, OrganizationsPath+"/:id", OrganizationsPath+"/"+organization, 1)

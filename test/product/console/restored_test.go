@@ -1,12 +1,15 @@
 package console_test
 
 import (
+	"context"
 	"fmt"
 	"net/http/cookiejar"
 	"net/url"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"domicile/admin/admintest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
@@ -114,4 +117,31 @@ func TestRestoredAccess_overviewWarnsOfItsEndDespiteManyNewerLosses(t *testing.T
 		t.Fatalf("there are only %d losses", len(first.Losses))
 	}
 	regiontest.WantMainText(t, l.OpenPage(""), "Restored access starts to end")
+}
+
+// deadlineLedger records the deadline of the last proposal.
+type deadlineLedger struct {
+	admintest.ReleaseLedger
+	deadline atomic.Value
+}
+
+func (l *deadlineLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
+	deadline, _ := ctx.Deadline()
+	l.deadline.Store(deadline)
+	return l.ReleaseLedger.Propose(ctx, c)
+}
+
+// Restoring the access of 100,000 users can take longer than an ordinary request may.
+func TestRestoredAccess_onlyRestoringHasTheTimeoutOfSlowOperations(t *testing.T) {
+	l := newSalesLoss(t)
+	ledger := &deadlineLedger{ReleaseLedger: admintest.ReleaseLedger{Ledger: l.Env.Ledger}}
+	l.Env.Parts.Ledger = ledger
+	l.Env.ReplaceNodes(2)
+	timeLeftFor := func(action string) time.Duration {
+		l.confirm(t, l.page, url.Values{"do": {action}})
+		return time.Until(ledger.deadline.Load().(time.Time))
+	}
+	if restore, end := timeLeftFor("restore-all"), timeLeftFor("end"); restore < api.SlowTimeout/2 || end > time.Minute {
+		t.Errorf("restoring had %s, and ending had %s", restore, end)
+	}
 }
