@@ -66,9 +66,12 @@ func (n *node) allowedDestinations() []api.Allowed {
 		}
 	}
 	describeRange := func(ports []uint16, private []netip.Prefix) string {
-		to := fmt.Sprint("public addresses at ports ", append([]uint16{443}, ports...))
-		if len(private) > 0 {
-			to += fmt.Sprint(", also in ", private)
+		to := "public addresses at port 443"
+		for _, port := range ports {
+			to += fmt.Sprint(" or ", port)
+		}
+		for _, prefix := range private {
+			to += fmt.Sprint(", also in ", prefix)
 		}
 		if cfg.Dev {
 			to += ", port 80, and this machine"
