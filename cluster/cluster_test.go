@@ -1,6 +1,7 @@
-// The simulations spend most of their time on TLS handshakes. The post-quantum key exchange makes those slower, and no
-// test here depends on it.
+// The simulations spend most of their time on TLS handshakes. These settings select X25519, which is the fastest key
+// exchange. No test here depends on the choice.
 //go:debug tlsmlkem=0
+//go:debug tlsdemote256ecc=0
 
 package cluster_test
 
