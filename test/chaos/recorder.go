@@ -137,7 +137,7 @@ func (r *recorder) record(o completedRequest) {
 }
 
 // isRefusedAfterFreeze reports whether a node that the test has just frozen refused a write that could undo a newer one.
-// Deletions and reads must never be refused for that reason.
+// That includes any change of a group's members. Deletions and reads must never be refused for that reason.
 func (o *completedRequest) isRefusedAfterFreeze() bool {
 	canUndo := o.kind == "count" || o.kind == "toggle" || o.kind == "create"
 	return canUndo && strings.Contains(string(o.response.body), "while a server was paused") && o.began.UnixNano() < o.target.waryUntil.Load()
@@ -160,7 +160,9 @@ func describeOutcomeProblem(o *completedRequest, fault faultKind, lastAck time.T
 		if o.response.retryAfter < 0 {
 			return fmt.Sprintf("503 without Retry-After: %.300s", o.response.body)
 		}
-		if (fault == faultNone || fault == faultShutdown && !o.sticky) && waited < minLeaderWait && !o.isRefusedAfterFreeze() {
+		mustServe := fault == faultNone || fault == faultShutdown && !o.sticky
+		hasExcuse := waited >= minLeaderWait || o.isRefusedAfterFreeze()
+		if mustServe && !hasExcuse {
 			return fmt.Sprintf("503 after %s, long before the timeout: %.300s",
 				o.ended.Sub(o.began).Round(time.Millisecond), o.response.body)
 		}
