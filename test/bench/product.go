@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"domicile/internal/api"
 	"domicile/test/region"
 )
 
@@ -43,6 +44,7 @@ func startBenchmarkTarget(ctx context.Context, options region.Options, users int
 	if err != nil {
 		return nil, err
 	}
+	r.Client.Timeout = api.SlowTimeout
 	p := &benchmarkTarget{Region: r, results: results{}}
 	if p.org, err = r.NewOrganization(ctx, r.Nodes[0], "bench", "", "bench.example"); err != nil {
 		return p, err
