@@ -47,8 +47,9 @@ func (s *Shipper) attach(ctx context.Context, own uint64) (*cursor, error) {
 	}
 	var foreign string
 	span, continues := s.after(last.endsAt, 0)
-	isOvertaken := own != 0 && last.folder.generation > own
-	if !continues && (isOvertaken || isLater(last.to, last.time, oldest)) && !index.isContinued(ctx, last) {
+	// A later generation that this leader's own log continues is that of a deposed leader.
+	isOvertaken := own != 0 && last.folder.generation > own && !index.isContinuedBy(ctx, last, own)
+	if !continues && (isOvertaken || isLater(last.to, last.time, oldest)) {
 		foreign = last.path()
 	} else {
 		foreign = s.findForeignBackup(ctx, location.list, location.lineage, newest.began, oldest)

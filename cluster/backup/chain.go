@@ -48,14 +48,14 @@ func (x *logIndex) findChain(ctx context.Context, from state.Position) (_ *chain
 	return nil, unreadable, nil
 }
 
-// isContinued reports whether any generation is known to continue a file. That is so for the last file of a deposed leader.
-func (x *logIndex) isContinued(ctx context.Context, f logFile) bool {
+// isContinuedBy reports whether a generation is the newest one that continues a file. It reports false if the log cannot be read.
+func (x *logIndex) isContinuedBy(ctx context.Context, f logFile, generation uint64) bool {
 	read := x.store.readLogFiles(ctx, []logFile{f})[0]
 	if read.err != nil {
 		return false
 	}
 	c, _, _ := x.findChain(ctx, read.End())
-	return c != nil
+	return c != nil && c.generation == generation
 }
 
 // next returns the entry that follows a position. It reports false if there is none.

@@ -98,18 +98,26 @@ func TestReplay_reportsGenerationWhoseBackupIsMissing(t *testing.T) {
 	})
 }
 
+// letDeposedLeaderBeginGeneration leaves n as the leader, which ships to the generation before the deposed leader's. It returns the view
+// with which that generation begins.
+func (n *node) letDeposedLeaderBeginGeneration() *state.View {
+	n.resign()
+	n.apply(newOrganization())
+	base := n.view()
+	deposed := n.startFrom(base)
+	deposed.Scheduler.Take = func(_ context.Context, to io.WriteCloser) error {
+		return errors.Join(storage.WriteBackup(to, deposed.view(), n.keyring, identity), to.Close())
+	}
+	deposed.lead()
+	n.lead() // The new generation has no file yet, so this leader continues the old one.
+	deposed.follow(n.apply(newOrganization()))
+	deposed.resign()
+	return base
+}
+
 func TestReplay_continuesAfterGenerationOfDeposedLeader(t *testing.T) {
 	withLeader(t, func(t *testing.T, n *node) {
-		n.resign()
-		n.apply(newOrganization())
-		deposed := n.startFrom(n.view())
-		deposed.Scheduler.Take = func(_ context.Context, to io.WriteCloser) error {
-			return errors.Join(storage.WriteBackup(to, deposed.view(), n.keyring, identity), to.Close())
-		}
-		deposed.lead()
-		n.lead() // The new generation has no file yet, so this leader continues the old one.
-		deposed.follow(n.apply(newOrganization()))
-		deposed.resign()
+		n.letDeposedLeaderBeginGeneration()
 		views := n.writeFiles(2)
 		n.mustRestore(backup.Latest, views[1])
 		n.mustRestore(timeOf(views[0]), views[0])
@@ -118,6 +126,19 @@ func TestReplay_continuesAfterGenerationOfDeposedLeader(t *testing.T) {
 		n.writeFiles(2)
 		if n.mustRestore(backup.Latest, n.view()); n.HasSeenOtherHistory() {
 			t.Error("the deposed leader's generation raised an alert")
+		}
+	})
+}
+
+func TestRollback_isNotHiddenByGenerationOfDeposedLeader(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		image := n.letDeposedLeaderBeginGeneration()
+		n.writeFiles(2)
+		n.resign()
+		old := n.startFrom(image)
+		old.lead()
+		if !old.HasSeenOtherHistory() {
+			t.Error("no alert")
 		}
 	})
 }
