@@ -24,7 +24,7 @@ func limitBody(c *gin.Context, class *routeClass) {
 // isConsoleUpload reports whether the request is a form with a file. Its beginning is read even if the file is too large, so that the
 // page can show the error next to the field.
 func isConsoleUpload(r *http.Request, class *routeClass) bool {
-	return class == classConsole && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/")
+	return class == classConsoleForm && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/")
 }
 
 // oversizedBody replaces a body whose Content-Length exceeds the limit.

@@ -56,7 +56,7 @@ func (srv *server) pageRoutes(root string, all []console.Page) []route {
 		page, path := &all[i], root+all[i].Path
 		routes = append(routes,
 			route{http.MethodGet, path, classConsole, srv.pageGetHandler(all, page), nil},
-			route{http.MethodPost, path, classConsole, srv.pagePostHandler(all, page), nil})
+			route{http.MethodPost, path, classConsoleForm, srv.pagePostHandler(all, page), nil})
 		if page.Download != nil {
 			routes = append(routes, route{http.MethodGet, path + ".csv", classCSV, srv.pageDownloadHandler(page, "text/csv", page.Download), nil})
 		}
@@ -256,22 +256,23 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 		}
 		req.Form = c.Request.PostForm
 		page := page.AdaptedTo(req)
+		button, ok := page.Actions[req.Form.Get("do")]
+		if ok && button.Requires.IsSlow() {
+			extendDeadlines(c, api.SlowTimeout)
+		} else {
+			ctx, cancel := context.WithTimeout(req.Context, classConsole.timeout)
+			defer cancel()
+			req.Context, c.Request = ctx, c.Request.WithContext(ctx)
+		}
 		if back := req.Form.Get("back"); back != "" { // return from a confirmation page to the original form
 			req.Form.Set("do", back)
 			return srv.renderPageWithInput(c, all, page, req)
 		}
-		button, ok := page.Actions[req.Form.Get("do")]
 		if !ok {
 			return unknownActionError()
 		}
 		if err := req.Authorize(button.Requires); err != nil {
 			return srv.renderPageWithErrors(c, all, page, req, err, "")
-		}
-		if button.Requires.IsSlow() { // A context's deadline cannot be extended, so the action gets a new one.
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(req.Context), api.SlowTimeout)
-			defer cancel()
-			req.Context, c.Request = ctx, c.Request.WithContext(ctx)
-			extendDeadlines(c, api.SlowTimeout)
 		}
 		if page.CallsExternalHost {
 			if err := srv.checkOutboundLimit(req.Organization.ID); err != nil {

@@ -144,7 +144,7 @@ func (srv *server) responseHeaders(cl *routeClass) []staticHeader {
 		fixed["Cache-Control"] = "no-store"
 	case cl == classStatic:
 		fixed["Content-Security-Policy"] = "default-src 'none'"
-	case cl == classSignIn || cl == classConsole || cl == classGuides || cl == classUnmatched:
+	case cl == classSignIn || cl == classConsole || cl == classConsoleForm || cl == classGuides || cl == classUnmatched:
 		fixed["Cache-Control"] = "no-store"
 		fixed["Content-Security-Policy"] = srv.defaultPageCSP()
 		fixed["X-Frame-Options"] = "DENY"
