@@ -9,7 +9,7 @@ import (
 // Backup identifies a backup file in a location.
 type Backup struct {
 	Name string
-	At   time.Time // when the backup was taken
+	At   time.Time // the time in the name; see Store.add
 
 	BeforeRestore bool // the backup was taken so that a restore can be undone
 }

@@ -99,7 +99,7 @@ func (s *Store) Add(ctx context.Context, now time.Time, take WriteFunc) (Backup,
 	return s.addWithTimeout(ctx, now, 0, take)
 }
 
-// maxAhead limits how far in the future AddImmediately may set a backup's timestamp.
+// maxAhead limits how far AddImmediately may advance a backup's timestamp to find an unused name.
 const maxAhead = time.Minute
 
 // isFromFuture reports whether a backup was taken while a clock was ahead. It allows a minute for the difference between nodes' clocks.

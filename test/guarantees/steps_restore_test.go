@@ -241,7 +241,7 @@ func mayRemainAfterUndo(c factChange, before, after *observation, temporary map[
 		return c.before == "" || c.field == "deleted" || strings.HasPrefix(c.field, "active") && c.after == "false"
 	case "key", "machine client": // The caller who restores an API key or machine client counts as its creator.
 		return c.field == "created_by" && c.before != "" && c.after != ""
-	case "domain": // The same applies to a claim. Here that caller is the operator, whom the field does not name.
+	case "domain": // The same applies to a claim. The operator restores it here, so the field is empty.
 		return c.field == "claimed_by" && c.after == "" && after.findResource(c.kind, c.id) != nil
 	case "connection": // This field describes the last sign-in, and is not a setting.
 		return c.field == "certificate_switched" && c.after == ""
