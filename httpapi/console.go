@@ -243,6 +243,7 @@ func (srv *server) pageGetHandler(all []console.Page, page *console.Page) handle
 // input.
 func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handler {
 	return func(c *gin.Context) error {
+		usualDeadline := time.Now().Add(classConsole.timeout)
 		if err := parseMultipartForm(c.Request); err != nil {
 			return err
 		}
@@ -257,14 +258,15 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 		req.Form = c.Request.PostForm
 		page := page.AdaptedTo(req)
 		button, ok := page.Actions[req.Form.Get("do")]
-		if ok && button.Requires.IsSlow() {
+		back := req.Form.Get("back")
+		if ok && back == "" && button.Requires.IsSlow() && button.Requires.Allows(req.Caller) {
 			extendDeadlines(c, api.SlowTimeout)
 		} else {
-			ctx, cancel := context.WithTimeout(req.Context, classConsole.timeout)
+			ctx, cancel := context.WithDeadline(req.Context, usualDeadline)
 			defer cancel()
 			req.Context, c.Request = ctx, c.Request.WithContext(ctx)
 		}
-		if back := req.Form.Get("back"); back != "" { // return from a confirmation page to the original form
+		if back != "" { // return from a confirmation page to the original form
 			req.Form.Set("do", back)
 			return srv.renderPageWithInput(c, all, page, req)
 		}
