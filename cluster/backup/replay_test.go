@@ -99,7 +99,7 @@ func TestReplay_reportsGenerationWhoseBackupIsMissing(t *testing.T) {
 }
 
 // letDeposedLeaderBeginGeneration leaves n as the leader, which ships to the generation before the deposed leader's. It returns the view
-// with which that generation begins.
+// with which the deposed leader's generation begins.
 func (n *node) letDeposedLeaderBeginGeneration() *state.View {
 	n.resign()
 	n.apply(newOrganization())

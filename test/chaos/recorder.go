@@ -137,7 +137,7 @@ func (r *recorder) record(o completedRequest) {
 }
 
 // isRefusedAfterFreeze reports whether a node that the test has just frozen refused a write that could undo a newer one.
-// Creates and changes can do that, also those that remove a group's member. Deletions and reads must never get this refusal.
+// Creates and changes can do that, including those that remove a group's member. Deletions and reads must never get this refusal.
 func (o *completedRequest) isRefusedAfterFreeze() bool {
 	canUndo := o.kind == "count" || o.kind == "toggle" || o.kind == "create"
 	return canUndo && strings.Contains(string(o.response.body), "while a server was paused") && o.began.UnixNano() < o.target.waryUntil.Load()
