@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"time"
 
 	"domicile/cluster"
@@ -62,9 +64,11 @@ func (w *world) mustRestoreFromLocation() {
 		}
 		return store.Replay(ctx, view, backup.ReplayOptions{})
 	}
-	w.waitUntil("the backup location has every write", 2*time.Minute, func() bool {
+	// A backup that the location leaves unanswered fails after a minute, and is repeated after another.
+	w.waitUntil("the backup location has every write", 3*time.Minute, func() bool {
 		time.Sleep(time.Second)
 		restored, err := restore()
+		w.logger.Info("SIM restore", "error", err, "files", slices.Sorted(maps.Keys(w.location.Files())))
 		if _, isGap := errors.AsType[*backup.GapError](err); isGap {
 			w.reportViolation("a restore would fail: %v", err)
 		}

@@ -2,7 +2,9 @@ package backup_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"io"
 	"slices"
 	"testing"
 	"time"
@@ -135,6 +137,27 @@ func TestShipper_generationOfLeaderWithSlowClockIsTheLatest(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestShipper_repeatsBackupThatTheLocationLeftUnanswered(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		n.resign()
+		n.apply(newOrganization())
+		next := n.startFrom(n.view())
+		take := next.Scheduler.Take
+		next.Scheduler.Take = func(ctx context.Context, to io.WriteCloser) error {
+			next.Scheduler.Take = take
+			n.location.SetFault(locationtest.Hanging)
+			return take(ctx, to)
+		}
+		next.lead()
+		n.location.SetFault(locationtest.Healthy)
+		if next.writeFiles(1); next.Lag() == 0 {
+			t.Error("the lag does not show the outage")
+		}
+		time.Sleep(2 * time.Minute)
+		n.mustRestore(backup.Latest, next.view())
+	})
 }
 
 func TestShipper_catchesUpAfterOutage(t *testing.T) {

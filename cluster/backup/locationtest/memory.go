@@ -10,11 +10,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"domicile/cluster/backup"
 	"domicile/cluster/storage"
 	"domicile/fsm"
 	"domicile/fsm/state"
+	"domicile/internal/pause"
 	"domicile/internal/seal"
 )
 
@@ -41,7 +43,7 @@ const (
 	Healthy Fault = iota
 	Full          // writes fail
 	Down          // everything fails
-	Hanging       // everything waits until its context is done
+	Hanging       // everything fails after a minute, like a request that a bucket does not answer
 	Mute          // writes succeed, but report an error
 )
 
@@ -78,7 +80,7 @@ func (m *Memory) do(ctx context.Context, writes bool, operation func()) error {
 	}
 	m.mu.Unlock()
 	if fault == Hanging {
-		<-ctx.Done()
+		_ = pause.For(ctx, time.Minute)
 	}
 	if fault == Healthy || !writes && (fault == Full || fault == Mute) {
 		return nil
