@@ -43,12 +43,12 @@ func TestKeyCommand(t *testing.T) {
 		!strings.Contains(stderr, "limited to specific organizations") {
 		t.Errorf("request without permission: exit %d: %s", code, stderr)
 	}
-	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "HR", "--right", "people:write")
-	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "HR") ||
+	s.runJSON(&owned, "key", "create", "--of", "acme", "--name", "Personnel", "--right", "people:write")
+	if list := s.run("key", "list"); !strings.Contains(list, "Payroll") || strings.Contains(list, "Personnel") ||
 		strings.Contains(list, string(key.Secret)) {
 		t.Errorf("keys of the region:\n%s", list)
 	}
-	if list := s.run("key", "list", "--of", "acme"); strings.Contains(list, "Payroll") || !strings.Contains(list, "HR") {
+	if list := s.run("key", "list", "--of", "acme"); strings.Contains(list, "Payroll") || !strings.Contains(list, "Personnel") {
 		t.Errorf("keys of acme:\n%s", list)
 	}
 	s.run("key", "revoke", key.ID, "--yes")
