@@ -76,14 +76,25 @@ func (o *Organization) UsersWithAddress(address string) iter.Seq[*directory.User
 	}
 }
 
-// CanDeriveEmails reports whether turning on DeriveEmails would change the address of any user.
+// maxDocumentsSampled limits the users whose work address CanDeriveEmails looks for, because that unpacks their documents. A sample
+// is enough, because an identity provider marks the addresses of all its users in the same way.
+const maxDocumentsSampled = 200
+
+// CanDeriveEmails reports whether turning on DeriveEmails would change an address. Of the users with several addresses, it checks only
+// the first maxDocumentsSampled.
 func (o *Organization) CanDeriveEmails() bool {
 	if o.record.DeriveEmails {
 		return false
 	}
 	deriving := *o.record
 	deriving.DeriveEmails = true
+	withSeveral := 0
 	for user := range o.UsersBySource(directory.SourceSCIM, 0) {
+		if len(user.Emails) > 1 {
+			if withSeveral++; withSeveral > maxDocumentsSampled {
+				continue
+			}
+		}
 		if deriving.DerivedEmail(user) != "" {
 			return true
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 
@@ -9,10 +10,15 @@ import (
 	"domicile/test/region"
 )
 
-// overviewRow measures the organization's overview, whose cost must not grow with the number of users or log entries.
+// overviewRow measures the organization's overview, in the costlier case: it checks whether to offer derived addresses.
 var overviewRow = largeDirectoryBenchmark{
 	name: "console: overview", clients: 1, maxMedian: 10,
-	start: newConsoleWorkload(func(*benchmarkTarget, int) string { return "" }),
+	start: func(p *benchmarkTarget, count int) []client {
+		if err := p.turnOffDerivedEmails(context.Background()); err != nil && !errors.Is(err, errNoSuchFeature) {
+			return []client{func() error { return err }}
+		}
+		return newConsoleWorkload(fixedPage(""))(p, count)
+	},
 }
 
 // signInToConsole signs in to the console as the operator and returns the session cookie.

@@ -33,9 +33,9 @@ const linkedOfEleven = 6
 var errNoSuchFeature = errors.New("the release lacks the feature")
 
 // requireOperation returns errNoSuchFeature unless the API has a path with the given ending.
-func (b *isolationBench) requireOperation(ctx context.Context, suffix string) error {
+func (p *benchmarkTarget) requireOperation(ctx context.Context, suffix string) error {
 	var description struct{ Paths map[string]json.RawMessage }
-	if err := b.CallAdmin(ctx, b.Nodes[0], http.MethodGet, "/openapi.json", nil, &description); err != nil {
+	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodGet, "/openapi.json", nil, &description); err != nil {
 		return err
 	}
 	for path := range description.Paths {
@@ -94,12 +94,17 @@ func (b *isolationBench) resetLinks(ctx context.Context) error {
 	return err
 }
 
-// removePrimaryAddresses makes the second address of every user the work address, which is then the derived one.
-func (b *isolationBench) removePrimaryAddresses(ctx context.Context) error {
-	if err := b.requireOperation(ctx, "/derived-emails"); err != nil {
+// turnOffDerivedEmails gives the organization the setting that it would have after an upgrade. It is on for a new organization.
+func (p *benchmarkTarget) turnOffDerivedEmails(ctx context.Context) error {
+	if err := p.requireOperation(ctx, "/derived-emails"); err != nil {
 		return err
 	}
-	if err := patchOrganization("derive_emails", false)(b, ctx); err != nil { // It is on for a new organization.
+	return p.callOrganization(ctx, http.MethodPatch, "", map[string]any{"derive_emails": false}, nil)
+}
+
+// removePrimaryAddresses makes the second address of every user the work address, which is then the derived one.
+func (b *isolationBench) removePrimaryAddresses(ctx context.Context) error {
+	if err := b.turnOffDerivedEmails(ctx); err != nil {
 		return err
 	}
 	return forEachUser(len(b.users), func(n int) error {
