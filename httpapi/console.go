@@ -243,7 +243,7 @@ func (srv *server) pageGetHandler(all []console.Page, page *console.Page) handle
 // input.
 func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handler {
 	return func(c *gin.Context) error {
-		usualDeadline := time.Now().Add(classConsole.timeout)
+		began := time.Now()
 		if err := parseMultipartForm(c.Request); err != nil {
 			return err
 		}
@@ -259,13 +259,9 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 		page := page.AdaptedTo(req)
 		button, ok := page.Actions[req.Form.Get("do")]
 		back := req.Form.Get("back")
-		if ok && back == "" && button.Requires.IsSlow() && button.Requires.Allows(req.Caller) {
-			extendDeadlines(c, api.SlowTimeout)
-		} else {
-			ctx, cancel := context.WithDeadline(req.Context, usualDeadline)
-			defer cancel()
-			req.Context, c.Request = ctx, c.Request.WithContext(ctx)
-		}
+		runsSlowOperation := ok && back == "" && button.Requires.IsSlow() && button.Requires.Allows(req.Caller)
+		cancel := setFormDeadline(c, req, began, runsSlowOperation)
+		defer cancel()
 		if back != "" { // return from a confirmation page to the original form
 			req.Form.Set("do", back)
 			return srv.renderPageWithInput(c, all, page, req)
@@ -321,6 +317,17 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 		}
 		return srv.renderPageWithErrors(c, all, page, req, err, done.ConflictPath)
 	}
+}
+
+// setFormDeadline gives a form the timeout of other pages, unless it runs a slow operation.
+func setFormDeadline(c *gin.Context, req *console.Request, began time.Time, isSlow bool) context.CancelFunc {
+	if isSlow {
+		extendDeadlines(c, api.SlowTimeout)
+		return func() {}
+	}
+	ctx, cancel := context.WithDeadline(req.Context, began.Add(classConsole.timeout))
+	req.Context, c.Request = ctx, c.Request.WithContext(ctx)
+	return cancel
 }
 
 // lastSecretFormDigest returns the digest of the last form that created a secret. Secrets are shown only once, so the

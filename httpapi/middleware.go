@@ -134,6 +134,9 @@ func bearerToken(r *http.Request) (string, bool) {
 	return token, token != ""
 }
 
+// pageClasses lists the route classes whose responses are pages for a browser.
+var pageClasses = []*routeClass{classSignIn, classConsole, classConsoleForm, classGuides, classUnmatched}
+
 // responseHeaders returns the headers that are set on every response in a route class.
 func (srv *server) responseHeaders(cl *routeClass) []staticHeader {
 	fixed := map[string]string{
@@ -144,7 +147,7 @@ func (srv *server) responseHeaders(cl *routeClass) []staticHeader {
 		fixed["Cache-Control"] = "no-store"
 	case cl == classStatic:
 		fixed["Content-Security-Policy"] = "default-src 'none'"
-	case cl == classSignIn || cl == classConsole || cl == classConsoleForm || cl == classGuides || cl == classUnmatched:
+	case slices.Contains(pageClasses, cl):
 		fixed["Cache-Control"] = "no-store"
 		fixed["Content-Security-Policy"] = srv.defaultPageCSP()
 		fixed["X-Frame-Options"] = "DENY"

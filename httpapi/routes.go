@@ -51,7 +51,7 @@ var (
 	classEvents  = &routeClass{name: "events", protocol: protocolProblem, maxBody: 0}
 	classAPI     = &routeClass{name: "api", protocol: protocolProblem, maxBody: 64 << 10, timeout: 10 * time.Second}
 	classSignIn  = &routeClass{name: "signin", protocol: protocolPage, maxBody: 64 << 10, timeout: 30 * time.Second}
-	classConsole = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: 30 * time.Second}
+	classConsole = &routeClass{name: "console", protocol: protocolPage, maxBody: 0, timeout: 30 * time.Second}
 	// The body limit is large because a console form may contain all of an organization's group mappings. The handler shortens the
 	// timeout to that of classConsole, unless the form's operation is slow.
 	classConsoleForm = &routeClass{name: "console", protocol: protocolPage, maxBody: 1 << 20, timeout: api.SlowTimeout}
