@@ -64,8 +64,7 @@ func (w *world) mustRestoreFromLocation() {
 		}
 		return store.Replay(ctx, view, backup.ReplayOptions{})
 	}
-	// A backup that the location leaves unanswered fails after a minute, and is repeated after another.
-	w.waitUntil("the backup location has every write", 3*time.Minute, func() bool {
+	w.waitUntil("the backup location has every write", 2*time.Minute, func() bool {
 		time.Sleep(time.Second)
 		restored, err := restore()
 		w.logger.Info("SIM restore", "error", err, "files", slices.Sorted(maps.Keys(w.location.Files())))

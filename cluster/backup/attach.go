@@ -48,8 +48,8 @@ func (s *Shipper) attach(ctx context.Context, own uint64) (*cursor, error) {
 	var foreign string
 	span, continues := s.after(last.endsAt, 0)
 	// A later generation that this leader's own log continues is that of a deposed leader.
-	isOvertaken := own != 0 && last.folder.generation > own && !index.isContinuedBy(ctx, last, own)
-	if !continues && (isOvertaken || isLater(last.to, last.time, oldest)) {
+	isOvertaken := func() bool { return own != 0 && last.folder.generation > own && !index.isContinuedBy(ctx, last, own) }
+	if !continues && (isLater(last.to, last.time, oldest) || isOvertaken()) {
 		foreign = last.path()
 	} else {
 		foreign = s.findForeignBackup(ctx, location.list, location.lineage, newest.began, oldest)

@@ -20,6 +20,8 @@ const (
 	minShipInterval = 250 * time.Millisecond
 	// recheckInterval is how long the leader ships before it looks at the location again.
 	recheckInterval = time.Minute
+	// maxAttachDelay is the longest pause after a failed attempt to continue the log or to begin a generation.
+	maxAttachDelay = 20 * time.Second
 	// flushTimeout is how long a former leader tries to ship its last entries.
 	flushTimeout = 2 * time.Second
 
@@ -122,7 +124,7 @@ func (s *Shipper) Ship(ctx context.Context) {
 		}
 		delay := backoff.NextBackOff()
 		if c == nil {
-			delay = max(delay, min(time.Since(began), recheckInterval)) // The attempt may have included a whole backup.
+			delay = max(delay, min(time.Since(began), maxAttachDelay)) // The attempt may have included a whole backup.
 		}
 		_ = pause.For(ctx, delay)
 	}

@@ -155,7 +155,7 @@ func TestShipper_repeatsBackupThatTheLocationLeftUnanswered(t *testing.T) {
 		if next.writeFiles(1); next.Lag() == 0 {
 			t.Error("the lag does not show the outage")
 		}
-		time.Sleep(2 * time.Minute)
+		time.Sleep(90 * time.Second)
 		n.mustRestore(backup.Latest, next.view())
 	})
 }
