@@ -38,8 +38,8 @@ func (s *Service) previewDerivedEmails(ctx context.Context, call api.Call, _ api
 	return out, nil
 }
 
-// CanDeriveEmails reports whether the setting is off, and turning it on would change an address. It may visit every user, so it is no
-// part of the health report, which programs poll.
+// CanDeriveEmails reports whether the setting is worth offering; see state.Organization.CanDeriveEmails. It may visit every user, so it
+// is no part of the health report, which programs poll.
 func (s *Service) CanDeriveEmails(ctx context.Context, call api.Call) (bool, error) {
 	if _, err := s.Authorize(api.Do.PreviewDerivedEmails.Spec, call); err != nil {
 		return false, err

@@ -319,7 +319,7 @@ func (srv *server) pagePostHandler(all []console.Page, page *console.Page) handl
 	}
 }
 
-// setFormDeadline gives a form the timeout of other pages, unless it runs a slow operation.
+// setFormDeadline gives a form the timeout of other pages, unless it runs a slow operation. Then it extends the connection's deadlines.
 func setFormDeadline(c *gin.Context, req *console.Request, began time.Time, isSlow bool) context.CancelFunc {
 	if isSlow {
 		extendDeadlines(c, api.SlowTimeout)

@@ -77,7 +77,7 @@ func (o *Organization) UsersWithAddress(address string) iter.Seq[*directory.User
 }
 
 // maxDocumentsSampled limits the users whose work address CanDeriveEmails looks for, because that unpacks their documents. A sample
-// is enough, because an identity provider marks the addresses of all its users in the same way.
+// is enough for an offer, because an identity provider usually marks the addresses of all its users in the same way.
 const maxDocumentsSampled = 200
 
 // CanDeriveEmails reports whether turning on DeriveEmails would change an address. Of the users with several addresses, it checks only

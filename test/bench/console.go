@@ -10,15 +10,19 @@ import (
 	"domicile/test/region"
 )
 
-// overviewRow measures the organization's overview, in the costlier case: it checks whether to offer derived addresses.
+// overviewRow measures the organization's overview.
 var overviewRow = largeDirectoryBenchmark{
 	name: "console: overview", clients: 1, maxMedian: 10,
-	start: func(p *benchmarkTarget, count int) []client {
-		if err := p.turnOffDerivedEmails(context.Background()); err != nil && !errors.Is(err, errNoSuchFeature) {
-			return []client{func() error { return err }}
-		}
-		return newConsoleWorkload(fixedPage(""))(p, count)
-	},
+	start: newConsoleWorkload(func(*benchmarkTarget, int) string { return "" }),
+}
+
+// measureOverview measures the costlier case, in which the overview checks whether to offer derived addresses.
+func measureOverview(ctx context.Context, p *benchmarkTarget) error {
+	err := p.setDerivedEmails(ctx, false)
+	if errors.Is(err, errNoSuchFeature) {
+		return overviewRow.measure(ctx, p)
+	}
+	return errors.Join(err, overviewRow.measure(ctx, p), p.setDerivedEmails(ctx, true))
 }
 
 // signInToConsole signs in to the console as the operator and returns the session cookie.

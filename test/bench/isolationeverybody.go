@@ -94,17 +94,17 @@ func (b *isolationBench) resetLinks(ctx context.Context) error {
 	return err
 }
 
-// turnOffDerivedEmails gives the organization the setting that it would have after an upgrade. It is on for a new organization.
-func (p *benchmarkTarget) turnOffDerivedEmails(ctx context.Context) error {
+// setDerivedEmails changes the setting, which is on for a new organization and off after an upgrade.
+func (p *benchmarkTarget) setDerivedEmails(ctx context.Context, on bool) error {
 	if err := p.requireOperation(ctx, "/derived-emails"); err != nil {
 		return err
 	}
-	return p.callOrganization(ctx, http.MethodPatch, "", map[string]any{"derive_emails": false}, nil)
+	return p.callOrganization(ctx, http.MethodPatch, "", map[string]any{"derive_emails": on}, nil)
 }
 
 // removePrimaryAddresses makes the second address of every user the work address, which is then the derived one.
 func (b *isolationBench) removePrimaryAddresses(ctx context.Context) error {
-	if err := b.turnOffDerivedEmails(ctx); err != nil {
+	if err := b.setDerivedEmails(ctx, false); err != nil {
 		return err
 	}
 	return forEachUser(len(b.users), func(n int) error {

@@ -104,6 +104,9 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
 			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error {
+				if row.name == overviewRow.name {
+					return measureOverview(ctx, p)
+				}
 				return row.measure(ctx, p)
 			}); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
