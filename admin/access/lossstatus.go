@@ -14,7 +14,7 @@ const minNotableLoss = 5
 // routine, unless a group took the owner or administrator role away.
 func countUnresolved(o *state.Organization, loss *directory.Loss, now directory.Time) (users int) {
 	isNotable := loss.Notified || loss.People >= minNotableLoss
-	check := lossCheck{o: o, loss: loss, now: now}
+	check := lossCheck{o: o, loss: loss, now: now, groups: make(map[directory.Number]lostGroup)}
 	if loss.Expired(now) || !isNotable && !check.tookAdministrativeRole() {
 		return 0
 	}
@@ -41,9 +41,26 @@ type lossCheck struct {
 	loss *directory.Loss
 	now  directory.Time
 
+	groups  map[directory.Number]lostGroup
 	deriver directory.Deriver
 	user    directory.Number // whose access was derived last
 	access  directory.Access
+}
+
+// lostGroup is what the facts about one group have in common.
+type lostGroup struct {
+	current *directory.Group // the group or its successor; nil if it is no longer known
+	access  []directory.LossStep
+}
+
+func (c *lossCheck) findGroup(number directory.Number) lostGroup {
+	group, ok := c.groups[number]
+	if !ok {
+		group.current, _ = c.o.ResolveGroup(number)
+		group.access = listAccessOfGroup(c.o, number)
+		c.groups[number] = group
+	}
+	return group
 }
 
 // tookAdministrativeRole reports whether the loss includes an administrative role, even if the user has it again.
@@ -65,7 +82,7 @@ func isAdministrativeRole(step directory.LossStep) bool {
 // from a group. An inactive user lacks only their account.
 func (c *lossCheck) findMissingAccess(fact directory.LossFact) (isMissing, isAdministrative bool) {
 	if fact.IsMembership() {
-		if _, canRestore := c.o.FindGroupForRestore(fact); !canRestore {
+		if group := c.findGroup(fact.Group).current; group == nil || !c.o.CanRestoreMember(group, fact.User) {
 			return false, false
 		}
 	} else if !fact.IsTeamOrRole() {
@@ -82,14 +99,18 @@ func (c *lossCheck) findMissingAccess(fact directory.LossFact) (isMissing, isAdm
 	if c.user != user.Number {
 		c.user, c.access = user.Number, c.deriver.Derive(c.o.Rules(), c.o, user, c.now)
 	}
-	lost = slices.DeleteFunc(lost, func(step directory.LossStep) bool { return step.IsCoveredBy(c.access) })
-	return len(lost) > 0, slices.ContainsFunc(lost, isAdministrativeRole)
+	for _, step := range lost {
+		if !step.IsCoveredBy(c.access) {
+			isMissing, isAdministrative = true, isAdministrative || isAdministrativeRole(step)
+		}
+	}
+	return isMissing, isAdministrative
 }
 
 // listLostAccess returns the roles and teams that a fact stands for.
 func (c *lossCheck) listLostAccess(fact directory.LossFact) []directory.LossStep {
 	if fact.IsMembership() {
-		return listAccessOfGroup(c.o, fact.Group)
+		return c.findGroup(fact.Group).access
 	}
 	if step, ok := c.o.LossStep(c.loss.Seq, fact.Step); ok && fact.IsTeamOrRole() {
 		return []directory.LossStep{*step}

@@ -82,11 +82,19 @@ func (o *Organization) IsRestoredMember(group, user directory.Number) bool {
 //   - A different group has taken its place in the group mappings.
 func (o *Organization) FindGroupForRestore(fact directory.LossFact) (directory.Number, bool) {
 	group, known := o.ResolveGroup(fact.Group)
-	if !fact.IsMembership() || !known || o.IsMember(group.Number, fact.User) {
+	if !fact.IsMembership() || !known {
 		return 0, false
 	}
+	return group.Number, o.CanRestoreMember(group, fact.User)
+}
+
+// CanRestoreMember is like FindGroupForRestore for a group that ResolveGroup has returned.
+func (o *Organization) CanRestoreMember(group *directory.Group, user directory.Number) bool {
+	if o.IsMember(group.Number, user) || o.IsRestoredMember(group.Number, user) {
+		return false
+	}
 	holder, taken := o.GroupByOrigin(group.Origin())
-	return group.Number, !o.IsRestoredMember(group.Number, fact.User) && (!taken || holder.Number == group.Number)
+	return !taken || holder.Number == group.Number
 }
 
 // RestoreMembership restores a group membership from a loss. The membership's start time is in Unix seconds.
