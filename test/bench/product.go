@@ -126,9 +126,9 @@ func (p *benchmarkTarget) createUsers(count int) ([]string, error) {
 	return ids, errors.Join(errs...)
 }
 
-// maxBulkRetries is the maximum number of retries for a Bulk request while the node has no leader. Retries are one
+// maxBulkRetries is the maximum number of retries for a Bulk request while the node has no leader or catches up. Retries are one
 // second apart. They are safe because no part of the failed request was applied.
-const maxBulkRetries = 20
+const maxBulkRetries = 180
 
 // bulkCreateUsers creates len(ids) users with a single Bulk request and fills ids with their IDs.
 func (p *benchmarkTarget) bulkCreateUsers(c *conn, ids []string, document func(n int) []byte) error {
