@@ -88,7 +88,7 @@ func (o *Organization) FindGroupForRestore(fact directory.LossFact) (directory.N
 	return group.Number, o.CanRestoreMember(group, fact.User)
 }
 
-// CanRestoreMember is like FindGroupForRestore for a group that ResolveGroup has returned.
+// CanRestoreMember reports whether a user's membership can be restored in a group that ResolveGroup has returned.
 func (o *Organization) CanRestoreMember(group *directory.Group, user directory.Number) bool {
 	if o.IsMember(group.Number, user) || o.IsRestoredMember(group.Number, user) {
 		return false
