@@ -56,8 +56,9 @@ type lostGroup struct {
 func (c *lossCheck) findGroup(number directory.Number) lostGroup {
 	group, ok := c.groups[number]
 	if !ok {
-		group.current, _ = c.o.ResolveGroup(number)
-		group.access = listAccessOfGroup(c.o, number)
+		if current, isKnown := c.o.ResolveGroup(number); isKnown {
+			group = lostGroup{current: current, access: listAccessOfGroup(c.o, current)}
+		}
 		c.groups[number] = group
 	}
 	return group
@@ -129,11 +130,7 @@ func lacksAccount(o *state.Organization, number directory.Number) bool {
 }
 
 // listAccessOfGroup returns the roles and teams that the members of a group get.
-func listAccessOfGroup(o *state.Organization, number directory.Number) (access []directory.LossStep) {
-	group, isKnown := o.ResolveGroup(number)
-	if !isKnown {
-		return nil
-	}
+func listAccessOfGroup(o *state.Organization, group *directory.Group) (access []directory.LossStep) {
 	targets := o.Rules().TargetsOf(group)
 	for _, role := range targets.Roles {
 		access = append(access, directory.LossStep{Role: role})

@@ -10,19 +10,15 @@ import (
 	"domicile/test/region"
 )
 
-// overviewRow measures the organization's overview.
-var overviewRow = largeDirectoryBenchmark{
-	name: "console: overview", clients: 1, maxMedian: 10,
-	start: newConsoleWorkload(func(*benchmarkTarget, int) string { return "" }),
-}
-
-// measureOverview measures the costlier case, in which the overview checks whether to offer derived addresses.
-func measureOverview(ctx context.Context, p *benchmarkTarget) error {
-	err := p.setDerivedEmails(ctx, false)
-	if errors.Is(err, errNoSuchFeature) {
-		return overviewRow.measure(ctx, p)
+// withoutDerivedEmails measures with derived addresses off. The overview then costs more, because it checks whether to offer them.
+func withoutDerivedEmails(ctx context.Context, p *benchmarkTarget, measure func() error) error {
+	switch err := p.setDerivedEmails(ctx, false); {
+	case errors.Is(err, errNoSuchFeature):
+		return measure()
+	case err != nil:
+		return err
 	}
-	return errors.Join(err, overviewRow.measure(ctx, p), p.setDerivedEmails(ctx, true))
+	return errors.Join(measure(), p.setDerivedEmails(ctx, true))
 }
 
 // signInToConsole signs in to the console as the operator and returns the session cookie.

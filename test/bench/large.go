@@ -21,6 +21,8 @@ type largeDirectoryBenchmark struct {
 	clients   int
 	maxMedian float64 // goal for the median latency in milliseconds, or 0 for no goal
 	start     func(p *benchmarkTarget, n int) []client
+	// setup, if not nil, changes the organization while measure runs.
+	setup func(ctx context.Context, p *benchmarkTarget, measure func() error) error
 }
 
 // largeClients is the number of concurrent clients for operations that are cheap for the server. Expensive operations
@@ -29,49 +31,49 @@ const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
 var largeRows = []largeDirectoryBenchmark{
-	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients},
-	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients},
-	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients},
-	{"userName eq", largeClients, 0, (*benchmarkTarget).newFilterClients},
-	{"emails.value eq", largeClients, 0, newFilterWorkload(`emails.value eq "%s@bench.example"`)},
-	{"displayName co, a rare text", 1, 5, newFilterWorkload(`displayName co "%s"`)},
-	{"displayName co, a text of everybody", 1, 50, newFilterWorkload(`displayName co "person"`)},
-	{"page of 100 at the start", 2, 0, newListWorkload(func(int) string { return "startIndex=1&count=100" })},
+	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients, nil},
+	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients, nil},
+	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients, nil},
+	{"userName eq", largeClients, 0, (*benchmarkTarget).newFilterClients, nil},
+	{"emails.value eq", largeClients, 0, newFilterWorkload(`emails.value eq "%s@bench.example"`), nil},
+	{"displayName co, a rare text", 1, 5, newFilterWorkload(`displayName co "%s"`), nil},
+	{"displayName co, a text of everybody", 1, 50, newFilterWorkload(`displayName co "person"`), nil},
+	{"page of 100 at the start", 2, 0, newListWorkload(func(int) string { return "startIndex=1&count=100" }), nil},
 	{
 		"page of 100 at nine tenths", 2, 0,
-		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
+		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }), nil,
 	},
 	{
 		"member of 10", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) },
+		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }, nil,
 	},
 	{
 		"member of 1,000", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) },
+		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }, nil,
 	},
 	{
 		"member of everybody", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) },
+		func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }, nil,
 	},
-	{"Bulk of 1,000 creates", 1, 300, (*benchmarkTarget).newBulkClients},
-	overviewRow,
-	{"console: people", 2, 0, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" })},
+	{"Bulk of 1,000 creates", 1, 300, (*benchmarkTarget).newBulkClients, nil},
+	{"console: overview", 1, 10, newConsoleWorkload(fixedPage("")), withoutDerivedEmails},
+	{"console: people", 2, 0, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" }), nil},
 	{
 		"console: part of a name", 2, 0,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people?search=" + p.userName(n)[1:] }),
+		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people?search=" + p.userName(n)[1:] }), nil,
 	},
 	{
 		"console: a person", 2, 0,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }),
+		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }), nil,
 	},
-	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" })},
-	{"console: people in reverse", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name"))},
-	{"console: people in reverse, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name&search=person"))},
+	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" }), nil},
+	{"console: people in reverse", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name")), nil},
+	{"console: people in reverse, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name&search=person")), nil},
 	{
 		"console: search, a rare text", 1, 50,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/search?search=" + p.userName(n)[1:] }),
+		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/search?search=" + p.userName(n)[1:] }), nil,
 	},
-	{"console: search, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/search?search=person"))},
+	{"console: search, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/search?search=person")), nil},
 }
 
 func (p *benchmarkTarget) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
@@ -104,10 +106,10 @@ func runLargeBenchmarks(ctx context.Context, w io.Writer, all benchmarkTargets, 
 		// Interleave the benchmarks. Otherwise a snapshot, which takes seconds, could skew all rounds of one benchmark.
 		for _, row := range rows {
 			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error {
-				if row.name == overviewRow.name {
-					return measureOverview(ctx, p)
+				if row.setup == nil {
+					return row.measure(ctx, p)
 				}
-				return row.measure(ctx, p)
+				return row.setup(ctx, p, func() error { return row.measure(ctx, p) })
 			}); err != nil {
 				return fmt.Errorf("%s: %w", row.name, err)
 			}
