@@ -309,11 +309,13 @@ func TestAccessReport_namesRestoredAccess(t *testing.T) {
 	group := f.MustSendSCIM("POST", "/Groups", `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"IT","members":[{"value":"`+bob+`"}]}`)
 	f.MustSendSCIM("PUT", "/Groups/"+group["id"].(string), `{"schemas":["urn:ietf:params:scim:schemas:core:2.0:Group"],"displayName":"IT"}`)
 	losses := f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/losses"})["losses"].([]any)
+	endOfTerm := func() string { return accessreport.FormatTime(f.Env.Ledger.Now().Add(30 * 24 * time.Hour)) }
+	earliest := endOfTerm()
 	f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{
 		Method: "POST", Path: f.Path + "/losses/" + losses[0].(map[string]any)["id"].(string) + "/restore", Body: `{}`,
 	})
-	until := accessreport.FormatTime(f.Env.Ledger.Now().Add(30 * 24 * time.Hour))
-	if row := findReportRow(f, bob, "restored"); row.Group != "IT" || row.GrantedBy != "operator" || row.Until != until {
-		t.Errorf("the restored membership is %+v, and should end at %s", row, until)
+	latest := endOfTerm()
+	if row := findReportRow(f, bob, "restored"); row.Group != "IT" || row.GrantedBy != "operator" || row.Until < earliest || row.Until > latest {
+		t.Errorf("the restored membership is %+v, and should end between %s and %s", row, earliest, latest)
 	}
 }
