@@ -17,7 +17,7 @@ type LogShipper interface {
 	Add([]state.AppliedEntry)
 	// Reset is called when the next entries follow the view, and not the earlier entries. It must not block.
 	Reset(*state.View)
-	// CheckRollback returns an error if shipped entries follow the view, which proves that the region has lost them.
+	// CheckRollback returns an error if the backup location has later changes than the view, which the region has therefore lost.
 	CheckRollback(context.Context, *state.View) error
 	// Ship runs during each term of a leader, until ctx is done.
 	Ship(context.Context)
@@ -58,7 +58,7 @@ func (n *Node) mayBeRolledBack() bool {
 	return n.config.Shipper != nil && n.leadership.established.Load() == 0 && n.reads.age() > neverConfirmed
 }
 
-// awaitCurrentDisks blocks a new leader while the shipped log shows that the region's disks were rolled back.
+// awaitCurrentDisks blocks a new leader while the backup location shows that the region's disks were rolled back.
 func (n *Node) awaitCurrentDisks(ctx context.Context) error {
 	defer n.leadership.refusal.Store(nil)
 	for n.mayBeRolledBack() {

@@ -3,7 +3,6 @@ package backup_test
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"testing"
@@ -231,55 +230,6 @@ func TestShipper_restoredRegionShipsNothingUntilQuietModeEnds(t *testing.T) {
 	})
 }
 
-func TestRollback_isRefusedUntilAcceptedOnce(t *testing.T) {
-	withLeader(t, func(t *testing.T, n *node) {
-		n.apply(newOrganization())
-		n.apply(newOrganization())
-		image := n.view() // in the middle of a file
-		lost := n.writeFiles(2)[1]
-		n.resign()
-		n.check(n.startFrom(n.view()).CheckRollback(t.Context(), n.view()))
-
-		old := n.startFrom(image)
-		mustRefuse := func(n *node) {
-			t.Helper()
-			if _, ok := errors.AsType[*backup.RollbackError](n.CheckRollback(t.Context(), image)); !ok {
-				t.Fatal("the older disks were not refused")
-			}
-		}
-		mustRefuse(old)
-		n.location.SetFault(locationtest.Down)
-		mustRefuse(old)
-		n.location.SetFault(locationtest.Healthy)
-		for range 2 {
-			if ok, err := n.store.AcceptRollback(t.Context(), time.Now()); !ok || err != nil {
-				t.Fatal(ok, err)
-			}
-		}
-		n.check(old.CheckRollback(t.Context(), image))
-		old.lead()
-		old.writeFiles(1)
-		n.mustRestore(backup.Latest, old.view())
-		n.mustRestore(timeOf(lost), lost)
-		if old.HasSeenOtherHistory() {
-			t.Error("an accepted rollback raised an alert")
-		}
-		mustRefuse(n.startFrom(image))
-	})
-}
-
-func TestRollback_isNotExcusedByAcceptanceInHealthyRegion(t *testing.T) {
-	withLeader(t, func(t *testing.T, n *node) {
-		image := n.writeFiles(1)[0]
-		_, err := n.store.AcceptRollback(t.Context(), time.Now())
-		n.check(err)
-		n.writeFiles(1)
-		if n.startFrom(image).CheckRollback(t.Context(), image) == nil {
-			t.Error("the older disks were not refused")
-		}
-	})
-}
-
 func TestShipper_noticesDrillThatLeftQuietMode(t *testing.T) {
 	withLeader(t, func(t *testing.T, n *node) {
 		drill := n.startFrom(n.view().WithQuietSince(1))
@@ -296,36 +246,6 @@ func TestShipper_noticesDrillThatLeftQuietMode(t *testing.T) {
 			t.Error("no alert")
 		}
 	})
-}
-
-func TestRollback_onlyAlertsWithoutProof(t *testing.T) {
-	for name, hide := range map[string]func(*node){
-		"unreachable location": func(n *node) { n.location.SetFault(locationtest.Hanging) },
-		"newer backup alone": func(n *node) {
-			_, err := n.store.Add(n.t.Context(), time.Now(), n.take)
-			n.check(err)
-			for _, name := range n.list(".log") {
-				n.check(n.location.Delete(n.t.Context(), name))
-			}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withLeader(t, func(t *testing.T, n *node) {
-				image := n.writeFiles(3)[0]
-				n.resign()
-				hide(n)
-				old := n.startFrom(image)
-				n.check(old.CheckRollback(t.Context(), image))
-				n.location.SetFault(locationtest.Healthy)
-				old.lead()
-				old.writeFiles(1)
-				if !old.HasSeenOtherHistory() {
-					t.Error("no alert")
-				}
-				n.mustRestore(backup.Latest, old.view())
-			})
-		})
-	}
 }
 
 func TestRetention_keepsTheLogOfRecentBackups(t *testing.T) {

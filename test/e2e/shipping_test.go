@@ -139,27 +139,38 @@ func TestShippedLog_earlierTimeNeedsConsentAndRepeatsErasures(t *testing.T) {
 
 func TestShippedLog_rolledBackRegionRefusesUntilAccepted(t *testing.T) {
 	t.Parallel()
-	r := startShippingRegion(t, 3)
-	images := t.TempDir()
-	r.requireNoError(r.Stop())
-	for _, node := range r.Nodes {
-		r.requireNoError(exec.Command("cp", "-a", node.DataDir(), filepath.Join(images, node.Name)).Run())
+	for name, hasLog := range map[string]bool{"with a log": true, "with only a backup": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := startShippingRegion(t, 3)
+			images := t.TempDir()
+			r.requireNoError(r.Stop())
+			for _, node := range r.Nodes {
+				r.requireNoError(exec.Command("cp", "-a", node.DataDir(), filepath.Join(images, node.Name)).Run())
+			}
+			r.requireNoError(r.StartNodes(t.Context(), r.Nodes...))
+			r.deactivateAnnAndEraseCy(r.Nodes[0])
+			if !hasLog {
+				r.requireNoError(runCLI(t, r.Region, r.Nodes[0], "backup", "now"))
+			}
+			r.loseDisks(r.Nodes...)
+			if !hasLog {
+				r.requireNoError(os.RemoveAll(filepath.Join(r.location, "log")))
+			}
+			for _, node := range r.Nodes {
+				r.requireNoError(errors.Join(os.Rename(filepath.Join(images, node.Name), node.DataDir()), node.Start()))
+			}
+			r.requireNoError(r.AwaitNotReady(t.Context(), "domicile backup accept-rollback"))
+			for _, node := range r.Nodes {
+				if status, _ := r.f.callSCIM(t, node, http.MethodGet, "/Users/"+r.ann, nil); status != http.StatusServiceUnavailable {
+					t.Errorf("%s returned the status %d", node.Name, status)
+				}
+			}
+			r.requireOutput([]string{"backup", "accept-rollback"})
+			r.requireNoError(r.AwaitReady(t.Context()))
+			r.checkUsers(true, true)
+		})
 	}
-	r.requireNoError(r.StartNodes(t.Context(), r.Nodes...))
-	r.deactivateAnnAndEraseCy(r.Nodes[0])
-	r.loseDisks(r.Nodes...)
-	for _, node := range r.Nodes {
-		r.requireNoError(errors.Join(os.Rename(filepath.Join(images, node.Name), node.DataDir()), node.Start()))
-	}
-	r.requireNoError(r.AwaitNotReady(t.Context(), "domicile backup accept-rollback"))
-	for _, node := range r.Nodes {
-		if status, _ := r.f.callSCIM(t, node, http.MethodGet, "/Users/"+r.ann, nil); status != http.StatusServiceUnavailable {
-			t.Errorf("%s returned the status %d", node.Name, status)
-		}
-	}
-	r.requireOutput([]string{"backup", "accept-rollback"})
-	r.requireNoError(r.AwaitReady(t.Context()))
-	r.checkUsers(true, true)
 }
 
 func TestShippedLog_continuesSurvivingDisk(t *testing.T) {

@@ -189,9 +189,9 @@ func newBackupAcceptRollbackCommand(t *target) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use:   "accept-rollback",
-		Short: "Let a region serve from disks that are older than its log",
+		Short: "Let a region serve from disks that are older than its backups",
 		Args:  ValidateArgs(cobra.NoArgs),
-		Long:  "A region refuses to serve if the log in its backup location continues the data on its disks. To get the later\nchanges back, run 'domicile restore --from latest'. Use this command only to continue WITHOUT those changes: users\nwho were deactivated, blocked or erased since then have access again, and so do revoked credentials.\n\nThe waiting nodes serve within seconds. The later log stays in the location until it expires.",
+		Long:  "A region refuses to serve if its backup location has later changes than the data on its disks. To get the later\nchanges back, run 'domicile restore --from latest'. Use this command only to continue WITHOUT those changes: users\nwho were deactivated, blocked or erased since then have access again, and so do revoked credentials.\n\nThe waiting nodes serve within seconds. The later log and backups stay in the location until they expire.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := openBackupLocation(cmd.Context(), file)
 			if err != nil {
@@ -204,7 +204,7 @@ func newBackupAcceptRollbackCommand(t *target) *cobra.Command {
 			case err != nil:
 				return err
 			case !accepted:
-				return t.PrintResult(cmd.OutOrStdout(), "%s has no log; nothing was changed", l.store.Location)
+				return t.PrintResult(cmd.OutOrStdout(), "%s has no log and no backups; nothing was changed", l.store.Location)
 			}
 			return t.PrintResult(cmd.OutOrStdout(), "the region can now serve from its disks, without the later changes in %s", l.store.Location)
 		},
