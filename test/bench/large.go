@@ -31,49 +31,58 @@ const largeClients = 16
 
 // largeRows lists the requests that identity providers and owners send to large directories.
 var largeRows = []largeDirectoryBenchmark{
-	{"create", largeClients, 0, (*benchmarkTarget).newCreateUserClients, nil},
-	{"PUT", largeClients, 0, (*benchmarkTarget).newPutClients, nil},
-	{"PATCH active", largeClients, 0, (*benchmarkTarget).newPatchClients, nil},
-	{"userName eq", largeClients, 0, (*benchmarkTarget).newFilterClients, nil},
-	{"emails.value eq", largeClients, 0, newFilterWorkload(`emails.value eq "%s@bench.example"`), nil},
-	{"displayName co, a rare text", 1, 5, newFilterWorkload(`displayName co "%s"`), nil},
-	{"displayName co, a text of everybody", 1, 50, newFilterWorkload(`displayName co "person"`), nil},
-	{"page of 100 at the start", 2, 0, newListWorkload(func(int) string { return "startIndex=1&count=100" }), nil},
+	{name: "create", clients: largeClients, start: (*benchmarkTarget).newCreateUserClients},
+	{name: "PUT", clients: largeClients, start: (*benchmarkTarget).newPutClients},
+	{name: "PATCH active", clients: largeClients, start: (*benchmarkTarget).newPatchClients},
+	{name: "userName eq", clients: largeClients, start: (*benchmarkTarget).newFilterClients},
+	{name: "emails.value eq", clients: largeClients, start: newFilterWorkload(`emails.value eq "%s@bench.example"`)},
+	{name: "displayName co, a rare text", clients: 1, maxMedian: 5, start: newFilterWorkload(`displayName co "%s"`)},
+	{name: "displayName co, a text of everybody", clients: 1, maxMedian: 50, start: newFilterWorkload(`displayName co "person"`)},
+	{name: "page of 100 at the start", clients: 2, start: newListWorkload(func(int) string { return "startIndex=1&count=100" })},
 	{
-		"page of 100 at nine tenths", 2, 0,
-		newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }), nil,
+		name: "page of 100 at nine tenths", clients: 2,
+		start: newListWorkload(func(users int) string { return fmt.Sprintf("startIndex=%d&count=100", users*9/10) }),
 	},
 	{
-		"member of 10", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) }, nil,
+		name: "member of 10", clients: largeClients,
+		start: func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.smallGroupID, n) },
 	},
 	{
-		"member of 1,000", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) }, nil,
+		name: "member of 1,000", clients: largeClients,
+		start: func(p *benchmarkTarget, n int) []client { return p.newMembershipToggleClients(p.largeGroupID, n) },
 	},
 	{
-		"member of everybody", largeClients, 0,
-		func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) }, nil,
+		name: "member of everybody", clients: largeClients,
+		start: func(p *benchmarkTarget, n int) []client { return p.newLeaveAndRejoinClients(p.allUsersGroupID, n) },
 	},
-	{"Bulk of 1,000 creates", 1, 300, (*benchmarkTarget).newBulkClients, nil},
-	{"console: overview", 1, 10, newConsoleWorkload(fixedPage("")), withoutDerivedEmails},
-	{"console: people", 2, 0, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" }), nil},
+	{name: "Bulk of 1,000 creates", clients: 1, maxMedian: 300, start: (*benchmarkTarget).newBulkClients},
+	{name: "console: overview", clients: 1, maxMedian: 10, start: newConsoleWorkload(fixedPage("")), setup: withoutDerivedEmails},
+	{name: "console: people", clients: 2, start: newConsoleWorkload(func(*benchmarkTarget, int) string { return "/people" })},
 	{
-		"console: part of a name", 2, 0,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people?search=" + p.userName(n)[1:] }), nil,
+		name: "console: part of a name", clients: 2,
+		start: newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people?search=" + p.userName(n)[1:] }),
 	},
 	{
-		"console: a person", 2, 0,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }), nil,
+		name: "console: a person", clients: 2,
+		start: newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/people/" + p.users[n%len(p.users)] }),
 	},
-	{"console: teams, one of everybody", 1, 2, newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" }), nil},
-	{"console: people in reverse", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name")), nil},
-	{"console: people in reverse, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/people?order=-name&search=person")), nil},
 	{
-		"console: search, a rare text", 1, 50,
-		newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/search?search=" + p.userName(n)[1:] }), nil,
+		name: "console: teams, one of everybody", clients: 1, maxMedian: 2,
+		start: newConsoleWorkload(func(*benchmarkTarget, int) string { return "/teams" }),
 	},
-	{"console: search, a text of everybody", 1, 50, newConsoleWorkload(fixedPage("/search?search=person")), nil},
+	{name: "console: people in reverse", clients: 1, maxMedian: 50, start: newConsoleWorkload(fixedPage("/people?order=-name"))},
+	{
+		name: "console: people in reverse, a text of everybody", clients: 1, maxMedian: 50,
+		start: newConsoleWorkload(fixedPage("/people?order=-name&search=person")),
+	},
+	{
+		name: "console: search, a rare text", clients: 1, maxMedian: 50,
+		start: newConsoleWorkload(func(p *benchmarkTarget, n int) string { return "/search?search=" + p.userName(n)[1:] }),
+	},
+	{
+		name: "console: search, a text of everybody", clients: 1, maxMedian: 50,
+		start: newConsoleWorkload(fixedPage("/search?search=person")),
+	},
 }
 
 func (p *benchmarkTarget) userName(n int) string { return fmt.Sprintf("u%07d", n%len(p.users)) }
