@@ -134,7 +134,22 @@ func (d Directory) makeFolder(name string) error {
 	if errors.Is(err, os.ErrExist) {
 		return nil
 	}
-	return errors.Join(err, newfile.SyncDirectory(filepath.Dir(path)))
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.giveToService(path), newfile.SyncDirectory(filepath.Dir(path)))
+}
+
+// giveToService gives a folder that root has created to the user who wrote the owner file. The nodes could not use it otherwise.
+func (d Directory) giveToService(path string) error {
+	var folder, service unix.Stat_t
+	if os.Geteuid() != 0 || unix.Lstat(filepath.Join(d.Path, ownerFileName), &service) != nil {
+		return nil
+	}
+	if err := unix.Lstat(path, &folder); err != nil || folder.Uid == service.Uid {
+		return err
+	}
+	return os.Lchown(path, int(service.Uid), int(service.Gid))
 }
 
 // Create implements Location.

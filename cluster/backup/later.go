@@ -25,7 +25,7 @@ func (a Ahead) Last() time.Time { return laterOf(a.Log, a.Backups) }
 // FindAhead returns how far the location goes beyond a view. It ignores a log that only records backups, because every backup is
 // followed by such an entry. A gap counts, because the missing files may have had any change.
 func (s *Store) FindAhead(ctx context.Context, view *state.View) (ahead Ahead, err error) {
-	backups, err := s.listLaterBackups(ctx, view, time.Time{})
+	backups, _, err := s.listLaterBackups(ctx, view, time.Time{})
 	if err != nil {
 		return Ahead{}, err
 	}
@@ -57,20 +57,21 @@ func onlyRecordsBackups(e state.AppliedEntry) bool {
 }
 
 // listLaterBackups returns the readable backups of the view's ledger that have later changes, newest first. It skips those
-// that were taken up to the given time.
-func (s *Store) listLaterBackups(ctx context.Context, view *state.View, since time.Time) ([]Entry, error) {
+// that were taken up to the given time. It also returns the reason why a backup that might have later changes is unreadable.
+func (s *Store) listLaterBackups(ctx context.Context, view *state.View, since time.Time) (_ []Entry, unreadable, err error) {
 	list, err := s.listFilesWithTimeout(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	recent := slices.DeleteFunc(slices.Clone(list.backups), func(b Backup) bool {
 		return !b.At.After(since) || isFromFuture(view.Timestamp().UTC(), b.At)
 	})
 	entries, err := s.readEntries(ctx, list, recent)
+	unreadable = findReadError(entries)
 	return slices.DeleteFunc(entries, func(e Entry) bool {
 		return e.Err != nil || !s.belongsToCluster(e.Header) || ledgerOf(e.Header.Founded) != view.BootstrappedAt() ||
 			!e.Header.Time.After(view.Timestamp().UTC())
-	}), err
+	}), unreadable, err
 }
 
 // ledgerOf returns the number by which the log's folders identify a ledger.
@@ -147,7 +148,7 @@ func (s *Store) ReadLater(ctx context.Context, view *state.View, progress func(r
 		end = batch[len(batch)-1].time.UTC()
 		progress(end)
 	}
-	backups, err := s.listLaterBackups(ctx, view, time.Time{})
+	backups, _, err := s.listLaterBackups(ctx, view, time.Time{})
 	if len(backups) > 0 {
 		end = laterOf(end, backups[0].Header.Time)
 	}

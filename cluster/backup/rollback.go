@@ -17,7 +17,7 @@ type RollbackError struct {
 }
 
 func (e *RollbackError) Error() string {
-	return fmt.Sprintf("this region's disks were rolled back: their data ends at %s, but %s has changes until %s. To get those changes back, stop all nodes, move their data aside, and run 'domicile restore --config FILE --from latest' (see docs/operate/restore.md). To continue without them, which also undoes their revocations, run 'domicile backup accept-rollback --config FILE'. If a practice copy of this region made the changes, stop the copy, and continue without them",
+	return fmt.Sprintf("this region's disks were rolled back: their data ends at %s, but %s has changes until %s. To get those changes back, stop all nodes, move their data aside, and run 'domicile restore --config FILE --from latest' (see docs/operate/restore.md). To continue without them, which also undoes their revocations, run 'domicile backup accept-rollback --config FILE'. If a practice copy of this region made the changes, stop the copy, and run accept-rollback",
 		e.Disks.Format(time.RFC3339), e.Location, e.Latest.Format(time.RFC3339))
 }
 
@@ -45,7 +45,7 @@ func (s *Store) checkRollback(ctx context.Context, view *state.View) error {
 	return &RollbackError{s.Location.String(), view.Timestamp().UTC(), lost.UTC()}
 }
 
-// findAcceptance returns when an operator accepted a rollback, or the zero time if none did, or if the log has grown since.
+// findAcceptance returns the time that writeAcceptance has stored. It is zero if no operator has accepted a rollback, or if the log has grown since.
 func (x *logIndex) findAcceptance(ctx context.Context) (time.Time, error) {
 	mark := x.newest()
 	if mark.key != acceptedKey {
@@ -76,13 +76,13 @@ func (x *logIndex) findLostChange(ctx context.Context, view *state.View) (lost d
 
 // findLostBackup returns the time of a change that the view lacks and a backup has, or 0. It skips the backups that were accepted.
 func (s *Store) findLostBackup(ctx context.Context, view *state.View, accepted time.Time) (directory.Time, error) {
-	backups, err := s.listLaterBackups(ctx, view, accepted)
+	backups, unreadable, err := s.listLaterBackups(ctx, view, accepted)
 	for _, b := range backups {
 		if at := directory.Time(b.Header.Time.UnixMicro()); lacksChange(view, b.Header.Seq, at) {
 			return at, nil
 		}
 	}
-	return 0, err
+	return 0, errors.Join(err, unreadable)
 }
 
 // lacksChange reports whether a change was made after a view. Only the time can tell, because a restore lowers the seq. A time proves
@@ -119,12 +119,15 @@ func (s *Store) AcceptRollback(ctx context.Context, now time.Time) (bool, error)
 			ledgers[ledgerOf(b.Header.Founded)] = true
 		}
 	}
+	if len(ledgers) == 0 {
+		return false, findReadError(backups)
+	}
 	for ledger := range ledgers {
 		if err := s.writeAcceptance(ctx, ledger, laterOf(now, list.newestTime(now))); err != nil {
 			return false, err
 		}
 	}
-	return len(ledgers) > 0, nil
+	return true, nil
 }
 
 // writeAcceptance accepts the loss of a ledger's log as it ends now, and of its backups up to the given time.

@@ -1,7 +1,10 @@
 package backup_test
 
 import (
+	"context"
 	"errors"
+	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -148,6 +151,30 @@ func TestRollback_isRefusedIfTheDisksLackTheNewKey(t *testing.T) {
 	withLeader(t, func(t *testing.T, n *node) {
 		image := n.writeFiles(2)[0]
 		newNode(t, n.location, seal.GenerateKeyring(), image).mustRefuse()
+	})
+}
+
+// unreadableBackups is a location that lists its backups, but cannot open them.
+type unreadableBackups struct{ backup.Location }
+
+func (l unreadableBackups) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if strings.HasSuffix(name, ".backup") {
+		return nil, locationtest.ErrFault
+	}
+	return l.Location.Open(ctx, name)
+}
+
+func TestRollback_staysRefusedWhileTheLaterBackupIsUnreadable(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		old := n.startFrom(n.writeFiles(2)[0])
+		n.resign()
+		n.backUpAndDeleteLog()
+		old.mustRefuse()
+		old.store.Location = unreadableBackups{n.location}
+		old.mustRefuse()
+		if ok, err := old.store.AcceptRollback(t.Context(), time.Now()); ok || !errors.Is(err, locationtest.ErrFault) {
+			t.Errorf("accepting returned %t, %v", ok, err)
+		}
 	})
 }
 

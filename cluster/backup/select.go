@@ -42,6 +42,19 @@ type Entry struct {
 	Err         error // error from reading the header
 }
 
+// mayBecomeReadable reports whether the header could not be read, although the backup is neither damaged, archived nor deleted.
+func (e Entry) mayBecomeReadable() bool {
+	return e.Err != nil && !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)
+}
+
+// findReadError returns the error of the first backup that may become readable, or nil.
+func findReadError(entries []Entry) error {
+	if i := slices.IndexFunc(entries, Entry.mayBecomeReadable); i >= 0 {
+		return entries[i].Err
+	}
+	return nil
+}
+
 // ListWithHeaders returns the region's backups with their headers, newest first.
 func (s *Store) ListWithHeaders(ctx context.Context) ([]Entry, error) {
 	list, err := s.listFilesWithTimeout(ctx)
@@ -121,8 +134,7 @@ func (s *Store) Select(ctx context.Context, wanted string, now time.Time) (Backu
 	for j, e := range entries {
 		// Ignore older backups that are damaged, archived or already deleted, because they cannot be restored. Any
 		// other read error is fatal, because the unreadable backup might be a better choice.
-		if e.Err != nil &&
-			(j == 0 || !isDamaged(e.Err) && !errors.Is(e.Err, fs.ErrNotExist) && !errors.Is(e.Err, errArchived)) {
+		if e.Err != nil && j == 0 || e.mayBecomeReadable() {
 			return Backup{}, nil, fmt.Errorf("%w; select a backup by its file name", e.Err)
 		}
 	}
