@@ -21,28 +21,29 @@ func (e *RollbackError) Error() string {
 		e.Disks.Format(time.RFC3339), e.Location, e.Latest.Format(time.RFC3339))
 }
 
-// checkRollback returns a *RollbackError if the location has a change that the view lacks, unless an operator has accepted that.
-func (s *Store) checkRollback(ctx context.Context, view *state.View) error {
+// checkRollback returns a *RollbackError if the location has a change that the view lacks, and whose loss no operator has accepted. It also
+// reports whether it has found an acceptance.
+func (s *Store) checkRollback(ctx context.Context, view *state.View) (isAccepted bool, _ error) {
 	index, err := s.indexLog(ctx, view.BootstrappedAt())
 	if err != nil {
-		return err
+		return false, err
 	}
 	accepted, err := index.findAcceptance(ctx)
 	if err != nil {
-		return err
+		return false, err
 	}
 	var lost directory.Time
 	var logErr error
-	if accepted.IsZero() {
+	if isAccepted = !accepted.IsZero(); !isAccepted {
 		lost, logErr = index.findLostChange(ctx, view)
 	}
 	if lost == 0 {
 		lost, err = s.findLostBackup(ctx, view, accepted)
 	}
 	if lost == 0 {
-		return errors.Join(logErr, err)
+		return isAccepted, errors.Join(logErr, err)
 	}
-	return &RollbackError{s.Location.String(), view.Timestamp().UTC(), lost.UTC()}
+	return isAccepted, &RollbackError{s.Location.String(), view.Timestamp().UTC(), lost.UTC()}
 }
 
 // findAcceptance returns the time that writeAcceptance has stored. It is zero if no operator has accepted a rollback, or if the log has grown since.
@@ -92,7 +93,7 @@ func lacksChange(view *state.View, seq uint64, at directory.Time) bool {
 }
 
 // AcceptRollback lets a region serve from disks that lack the changes that the location has now. It reports false if the location has
-// neither a log nor a backup.
+// neither a log nor a readable backup.
 func (s *Store) AcceptRollback(ctx context.Context, now time.Time) (bool, error) {
 	if err := s.withTimeout(ctx, QuickTimeout, func(ctx context.Context) error { return checkOwner(ctx, s.Location, s.Identity) }); err != nil {
 		return false, err

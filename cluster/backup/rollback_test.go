@@ -164,7 +164,7 @@ func (l unreadableBackups) Open(ctx context.Context, name string) (io.ReadCloser
 	return l.Location.Open(ctx, name)
 }
 
-func TestRollback_staysRefusedWhileTheLaterBackupIsUnreadable(t *testing.T) {
+func TestRollback_staysRefusedWhileTheLocationHidesIt(t *testing.T) {
 	withLeader(t, func(t *testing.T, n *node) {
 		old := n.startFrom(n.writeFiles(2)[0])
 		n.resign()
@@ -175,6 +175,31 @@ func TestRollback_staysRefusedWhileTheLaterBackupIsUnreadable(t *testing.T) {
 		if ok, err := old.store.AcceptRollback(t.Context(), time.Now()); ok || !errors.Is(err, locationtest.ErrFault) {
 			t.Errorf("accepting returned %t, %v", ok, err)
 		}
+		old.store.Location = new(locationtest.Memory)
+		old.mustRefuse()
+	})
+}
+
+func TestRollback_canBeAcceptedDespiteAnUnreadableBackup(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		old := n.startFrom(n.writeFiles(2)[0])
+		n.writeAhead(time.Hour)
+		n.resign()
+		old.store.Location = unreadableBackups{n.location}
+		old.mustRefuse()
+		old.acceptRollback(time.Now())
+		old.mustServe()
+	})
+}
+
+func TestRollback_endsWhenTheNodeCatchesUp(t *testing.T) {
+	withLeader(t, func(t *testing.T, n *node) {
+		deposed := n.startFrom(n.view())
+		entry := n.apply(newOrganization())
+		settle()
+		deposed.mustRefuse()
+		deposed.follow(entry)
+		deposed.mustServe()
 	})
 }
 

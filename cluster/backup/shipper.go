@@ -40,7 +40,7 @@ type Shipper struct {
 	shipping     sync.Mutex                    // held by Ship, because the last upload of a term can overlap the next term
 	behindSince  atomic.Pointer[time.Time]     // since when entries are waiting; nil if none is
 	otherHistory atomic.Pointer[time.Time]     // when the location last had changes that the region lacks
-	rollback     atomic.Pointer[RollbackError] // the result of the last check that could read the location
+	rollback     atomic.Pointer[RollbackError] // the last one that was found, until an operator accepts it
 }
 
 // NewShipper returns a Shipper without a Scheduler.
@@ -58,23 +58,23 @@ func (s *Shipper) Lag() time.Duration {
 	return 0
 }
 
-// CheckRollback implements cluster.LogShipper. A location that cannot be read within QuickTimeout does not stop the region, unless
-// it has already shown a rollback.
+// CheckRollback implements cluster.LogShipper. A location that cannot be read within QuickTimeout does not stop the region. A rollback
+// that it has shown stays refused until an operator accepts it, even if the files disappear.
 func (s *Shipper) CheckRollback(ctx context.Context, view *state.View) error {
 	if view.QuietSince() != 0 || view.Checksum() == (state.Checksum{}) {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, QuickTimeout)
 	defer cancel()
-	err := s.Scheduler.checkRollback(limited, view)
-	if rollback, ok := errors.AsType[*RollbackError](err); ok || err == nil {
+	isAccepted, err := s.Scheduler.checkRollback(limited, view)
+	if rollback, ok := errors.AsType[*RollbackError](err); ok || isAccepted {
 		s.rollback.Store(rollback)
-		return err
 	}
-	if proven := s.rollback.Load(); proven != nil {
-		return proven
+	// The view may have caught up since, while another node was the leader.
+	if found := s.rollback.Load(); found != nil && found.Disks.Equal(view.Timestamp().UTC()) {
+		return found
 	}
-	if ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil {
 		s.logger().Warn("cannot check whether the region's disks were rolled back", "error", err)
 	}
 	return nil

@@ -204,7 +204,7 @@ func newBackupAcceptRollbackCommand(t *target) *cobra.Command {
 			case err != nil:
 				return err
 			case !accepted:
-				return t.PrintResult(cmd.OutOrStdout(), "%s has no log and no backups; nothing was changed", l.store.Location)
+				return t.PrintResult(cmd.OutOrStdout(), "%s has no log and no readable backups; nothing was changed", l.store.Location)
 			}
 			return t.PrintResult(cmd.OutOrStdout(), "the region can now serve from its disks, without the later changes in %s", l.store.Location)
 		},
