@@ -14,6 +14,7 @@ import (
 type RollbackError struct {
 	Location      string
 	Disks, Latest time.Time // of the last change on the disks, and in the location
+	accepted      time.Time // of an earlier acceptance, which does not cover this rollback
 }
 
 func (e *RollbackError) Error() string {
@@ -22,28 +23,27 @@ func (e *RollbackError) Error() string {
 }
 
 // checkRollback returns a *RollbackError if the location has a change that the view lacks, and whose loss no operator has accepted. It also
-// reports whether it has found an acceptance.
-func (s *Store) checkRollback(ctx context.Context, view *state.View) (isAccepted bool, _ error) {
+// returns the result of findAcceptance.
+func (s *Store) checkRollback(ctx context.Context, view *state.View) (accepted time.Time, _ error) {
 	index, err := s.indexLog(ctx, view.BootstrappedAt())
 	if err != nil {
-		return false, err
+		return time.Time{}, err
 	}
-	accepted, err := index.findAcceptance(ctx)
-	if err != nil {
-		return false, err
+	if accepted, err = index.findAcceptance(ctx); err != nil {
+		return time.Time{}, err
 	}
 	var lost directory.Time
 	var logErr error
-	if isAccepted = !accepted.IsZero(); !isAccepted {
+	if accepted.IsZero() {
 		lost, logErr = index.findLostChange(ctx, view)
 	}
 	if lost == 0 {
 		lost, err = s.findLostBackup(ctx, view, accepted)
 	}
 	if lost == 0 {
-		return isAccepted, errors.Join(logErr, err)
+		return accepted, errors.Join(logErr, err)
 	}
-	return isAccepted, &RollbackError{s.Location.String(), view.Timestamp().UTC(), lost.UTC()}
+	return accepted, &RollbackError{s.Location.String(), view.Timestamp().UTC(), lost.UTC(), accepted}
 }
 
 // findAcceptance returns the time that writeAcceptance has stored. It is zero if no operator has accepted a rollback, or if the log has grown since.

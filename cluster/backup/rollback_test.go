@@ -226,10 +226,14 @@ func TestRollback_isNotExcusedByAnEarlierAcceptance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLeader(t, func(t *testing.T, n *node) {
-				image := n.writeFiles(1)[0]
+				old := n.startFrom(n.writeFiles(1)[0])
 				n.acceptRollback(time.Now())
 				change(n)
-				n.startFrom(image).mustRefuse()
+				old.mustRefuse()
+				old.store.Location = unreadableBackups{n.location}
+				old.mustRefuse()
+				old.acceptRollback(time.Now())
+				old.mustServe()
 			})
 		})
 	}

@@ -58,22 +58,24 @@ func (s *Shipper) Lag() time.Duration {
 	return 0
 }
 
-// CheckRollback implements cluster.LogShipper. A location that cannot be read within QuickTimeout does not stop the region. A rollback
-// that it has shown stays refused until an operator accepts it, even if the files disappear.
+// CheckRollback implements cluster.LogShipper. A location that cannot be read within QuickTimeout does not stop the region. Once this
+// process has found a rollback, it refuses until an operator accepts that, even if the files disappear.
 func (s *Shipper) CheckRollback(ctx context.Context, view *state.View) error {
 	if view.QuietSince() != 0 || view.Checksum() == (state.Checksum{}) {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, QuickTimeout)
 	defer cancel()
-	isAccepted, err := s.Scheduler.checkRollback(limited, view)
-	if rollback, ok := errors.AsType[*RollbackError](err); ok || isAccepted {
-		s.rollback.Store(rollback)
-	}
-	// The view may have caught up since, while another node was the leader.
-	if found := s.rollback.Load(); found != nil && found.Disks.Equal(view.Timestamp().UTC()) {
+	accepted, err := s.Scheduler.checkRollback(limited, view)
+	if found, ok := errors.AsType[*RollbackError](err); ok {
+		s.rollback.Store(found)
 		return found
 	}
+	// The view may have caught up since, while another node was the leader.
+	if found := s.rollback.Load(); found != nil && !accepted.After(found.accepted) && found.Disks.Equal(view.Timestamp().UTC()) {
+		return found
+	}
+	s.rollback.Store(nil)
 	if err != nil && ctx.Err() == nil {
 		s.logger().Warn("cannot check whether the region's disks were rolled back", "error", err)
 	}
