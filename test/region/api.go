@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -97,13 +98,20 @@ func (a API) Do(ctx context.Context, method, path string, body, out any) error {
 		return err
 	}
 	if status >= 300 {
-		return fmt.Errorf("%s %s: status %d: %s", method, path, status, raw)
+		return fmt.Errorf("%s %s: %w: %s", method, path, statusError(status), raw)
 	}
 	if out == nil {
 		return nil
 	}
 	return json.Unmarshal(raw, out)
 }
+
+type statusError int
+
+func (e statusError) Error() string { return fmt.Sprint("status ", int(e)) }
+
+// HasStatus reports whether Do has returned an error because of a response with the given status.
+func HasStatus(err error, status int) bool { return errors.Is(err, statusError(status)) }
 
 // SendJSONRequest sends a JSON request with a bearer token, and returns the status and body of the response.
 func SendJSONRequest(

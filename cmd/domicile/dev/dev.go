@@ -158,6 +158,7 @@ func (in *installation) start(ctx context.Context) error {
 			return fmt.Errorf("prepare region %s: %w", rl.id, err)
 		}
 		if in.addsSample {
+			fmt.Fprintf(in.Out, "adding sample data to region %s…\n", rl.id)
 			org, err := in.restoreSample(ctx, rl, r)
 			if err != nil {
 				return fmt.Errorf("add sample data to region %s: %w", rl.id, err)
@@ -170,6 +171,7 @@ func (in *installation) start(ctx context.Context) error {
 		}
 	}
 	for _, r := range in.regions {
+		fmt.Fprintf(in.Out, "waiting for the nodes of region %s…\n", r.ID)
 		if err := r.AwaitReady(ctx); err != nil {
 			return err
 		}
@@ -178,7 +180,8 @@ func (in *installation) start(ctx context.Context) error {
 		}
 	}
 	for i, rl := range in.layouts {
-		admin := in.adminClient(i)
+		admin := in.startClient(i)
+		fmt.Fprintf(in.Out, "setting up region %s…\n", rl.id)
 		if in.addsSample {
 			if err := finishRestore(ctx, in.regions[i], admin); err != nil {
 				return fmt.Errorf("add sample data to region %s: %w", rl.id, err)
@@ -287,6 +290,9 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout, r *reg
 func (in *installation) adminClient(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
+
+// startClient is like adminClient, but returns a client that waits for a busy region.
+func (in *installation) startClient(i int) client { return client{in.adminClient(i), in.Out} }
 
 // findNode returns the node with the given name, or nil if it does not exist.
 func (in *installation) findNode(name string) *region.Node {

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
-	"domicile/internal/pause"
 	"domicile/internal/seal"
 	"domicile/test/region"
 	"domicile/test/sample"
@@ -112,23 +109,17 @@ func (in *installation) newGoogleSample() (*sample.GoogleOptions, error) {
 // finishGoogleSample waits for the first run of a new sample organization. Otherwise, it keeps the organization of an earlier run in
 // the manifest, unless it was deleted.
 func (in *installation) finishGoogleSample(ctx context.Context, old *GoogleOrganizationManifest) error {
-	admin := in.adminClient(0)
+	admin := in.startClient(0)
 	if !in.addsSample {
-		if old != nil && admin.Do(ctx, http.MethodGet, "/organizations/"+old.ID, nil, nil) == nil {
-			in.manifest.Google.Organization = old
-		}
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	defer cancel()
-	for {
-		var sync api.GoogleSync
-		err := admin.Do(ctx, http.MethodGet, "/organizations/"+in.manifest.Google.Organization.ID+"/google-sync", nil, &sync)
-		if err == nil && !sync.Running {
+		if old == nil {
 			return nil
 		}
-		if paused := pause.For(ctx, 50*time.Millisecond); paused != nil {
-			return fmt.Errorf("wait for the first sync with the stand-in for Google: %w", errors.Join(paused, err))
+		exists, err := admin.exists(ctx, "/organizations/"+old.ID)
+		if exists {
+			in.manifest.Google.Organization = old
 		}
+		return err
 	}
+	path := "/organizations/" + in.manifest.Google.Organization.ID + "/google-sync"
+	return admin.await(ctx, "the first sync with the stand-in for Google", path, func(sync api.GoogleSync) bool { return !sync.Running })
 }

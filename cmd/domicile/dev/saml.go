@@ -84,8 +84,11 @@ func (in *installation) listSAMLAccounts() (accounts []samltest.Account) {
 
 // seedSAML creates whatever the first region lacks of the SAML organization.
 func (in *installation) seedSAML(ctx context.Context) (*SAMLOrganizationManifest, error) {
-	admin := in.adminClient(0)
-	id, err := findOrCreateSAMLOrganization(ctx, admin)
+	admin := in.startClient(0)
+	id, err := findOrganization(ctx, admin, samlDemo)
+	if id == "" && err == nil {
+		id, err = createOrganization(ctx, admin, samlDemo, "off")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -102,46 +105,27 @@ func (in *installation) seedSAML(ctx context.Context) (*SAMLOrganizationManifest
 	return o, nil
 }
 
-func findOrCreateSAMLOrganization(ctx context.Context, admin region.API) (id string, err error) {
-	var found api.Organizations
-	if err := admin.Do(ctx, http.MethodGet, "/organizations?slug="+samlDemo.slug, nil, &found); err != nil {
-		return "", err
-	}
-	if len(found.Organizations) > 0 {
-		if !slices.Contains(found.Organizations[0].Domains, samlDemo.domain) {
-			return "", fmt.Errorf("another organization has the slug %s", samlDemo.slug)
-		}
-		return found.Organizations[0].ID, nil
-	}
-	var created api.Organization
-	body := map[string]any{"slug": samlDemo.slug, "name": samlDemo.name, "domains": []string{samlDemo.domain}, "scim": "off"}
-	err = admin.Do(ctx, http.MethodPost, "/organizations", body, &created)
-	return created.ID, err
-}
-
 // connectSAMLProvider returns the ID of the connection to the demo provider. An existing connection keeps its settings, unless
 // the provider's port has changed.
-func (in *installation) connectSAMLProvider(ctx context.Context, admin region.API, path string) (id string, err error) {
+func (in *installation) connectSAMLProvider(ctx context.Context, admin client, path string) (id string, err error) {
 	var existing api.Connections
-	if err := admin.Do(ctx, http.MethodGet, path, nil, &existing); err != nil {
+	if err := admin.do(ctx, http.MethodGet, path, nil, &existing); err != nil {
 		return "", err
 	}
-	method := http.MethodPost
-	if i := slices.IndexFunc(existing.Connections, func(c api.Connection) bool {
-		return c.SAML != nil && c.SAML.EntityID == samlEntityID
-	}); i >= 0 {
-		c := &existing.Connections[i]
-		if c.SAML.SSOURL == in.samlURL()+samltest.PathSSO {
-			return c.ID, nil
-		}
-		method, path = http.MethodPut, path+"/"+c.ID
-	} else if len(existing.Connections) > 0 {
-		return existing.Connections[0].ID, nil // The developer has switched the organization to another provider.
-	}
-	var saved api.Connection
-	err = admin.Do(ctx, method, path, map[string]any{
+	fields := map[string]any{
 		"just_in_time": true, "saml": map[string]any{"metadata_url": in.samlMetadataURL()},
 		"groups": map[string]any{"claim": samltest.GroupsAttribute},
-	}, &saved)
-	return saved.ID, err
+	}
+	if len(existing.Connections) == 0 {
+		return createFirstConnection(ctx, admin, path, fields)
+	}
+	i := slices.IndexFunc(existing.Connections, func(c api.Connection) bool { return c.SAML != nil && c.SAML.EntityID == samlEntityID })
+	if i < 0 {
+		return existing.Connections[0].ID, nil // The developer has switched the organization to another provider.
+	}
+	c := &existing.Connections[i]
+	if c.SAML.SSOURL != in.samlURL()+samltest.PathSSO {
+		err = admin.do(ctx, http.MethodPut, path+"/"+c.ID, fields, nil)
+	}
+	return c.ID, err
 }

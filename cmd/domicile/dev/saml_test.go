@@ -17,7 +17,8 @@ func TestConnectSAMLProvider_keepsConnectionThatWasSwitchedToAnotherProvider(t *
 		fmt.Fprint(w, `{"connections":[{"id":"switched","issuer":"https://idp.example"}]}`)
 	}))
 	defer server.Close()
-	id, err := new(installation).connectSAMLProvider(t.Context(), region.API{Client: server.Client(), Base: server.URL}, "/connections")
+	admin := client{api: region.API{Client: server.Client(), Base: server.URL}}
+	id, err := new(installation).connectSAMLProvider(t.Context(), admin, "/connections")
 	if id != "switched" || err != nil {
 		t.Errorf("got the connection %q, %v", id, err)
 	}

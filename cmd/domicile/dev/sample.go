@@ -1,7 +1,6 @@
 package dev
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -11,7 +10,6 @@ import (
 	"domicile/cmd/domicile/node/config"
 	"domicile/fsm/state"
 	"domicile/internal/api"
-	"domicile/internal/pause"
 	"domicile/internal/seal"
 	"domicile/test/region"
 	"domicile/test/sample"
@@ -84,14 +82,13 @@ func (in *installation) sampleOptions(rl regionLayout) sample.Options {
 }
 
 // finishRestore leaves a restored region as a new one would be: not in quiet mode, with a backup, and able to lose a node.
-func finishRestore(ctx context.Context, r *region.Region, admin region.API) error {
-	if err := admin.Do(ctx, http.MethodPost, "/quiet/end", map[string]any{}, nil); err != nil {
+func finishRestore(ctx context.Context, r *region.Region, admin client) error {
+	if err := admin.do(ctx, http.MethodPost, "/quiet/end", map[string]any{}, nil); err != nil {
 		return fmt.Errorf("end quiet mode: %w", err)
 	}
-	for last := (api.LastBackup{}); last.At == nil; { // The leader takes a backup when quiet mode ends.
-		if err := cmp.Or(pause.For(ctx, 50*time.Millisecond), admin.Do(ctx, http.MethodGet, "/backup/last", nil, &last)); err != nil {
-			return fmt.Errorf("wait for the first backup: %w", err)
-		}
+	// The leader takes a backup when quiet mode ends.
+	if err := admin.await(ctx, "the first backup", "/backup/last", func(last api.LastBackup) bool { return last.At != nil }); err != nil {
+		return err
 	}
 	return r.AwaitVoters(ctx)
 }

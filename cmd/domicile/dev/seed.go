@@ -3,10 +3,12 @@ package dev
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 
-	"domicile/test/region"
+	"domicile/internal/api"
 	"domicile/test/sample"
 )
 
@@ -62,64 +64,64 @@ func (d demoOrganization) email(p person) string { return p.login + "@" + d.doma
 func (d demoOrganization) clientID(region string) string { return "domicile-" + region + "-" + d.slug }
 
 // createConsoleLink creates a single-use link that opens the console as the operator.
-func createConsoleLink(ctx context.Context, admin region.API) (string, error) {
+func createConsoleLink(ctx context.Context, admin client) (string, error) {
 	var created struct {
 		URL string `json:"url"`
 	}
-	err := admin.Do(ctx, http.MethodPost, "/console-links", nil, &created)
+	err := admin.do(ctx, http.MethodPost, "/console-links", nil, &created)
 	return created.URL, err
 }
 
 // seedRegion configures a region and creates its demo organization, unless the organization already exists from an earlier
 // run.
 func seedRegion(
-	ctx context.Context, rl regionLayout, admin region.API, issuer, secret string, old Manifest,
+	ctx context.Context, rl regionLayout, admin client, issuer, secret string, old Manifest,
 ) (OrganizationManifest, error) {
 	d := demos[rl.id]
-	if err := admin.ApplyDevSettings(ctx); err != nil {
+	if err := admin.retry(ctx, func() error { return admin.api.ApplyDevSettings(ctx) }); err != nil {
 		return OrganizationManifest{}, err
 	}
-	if known, ok := old.findOrganization(rl.id, d.slug); ok {
-		var current struct {
-			ID string `json:"id"`
-		}
-		if err := admin.Do(ctx, http.MethodGet, "/organizations/"+known.ID, nil, &current); err == nil {
-			known.SCIM.Base = rl.url() + "/scim/v2/" + known.ID
-			if known.Connection.Issuer == issuer {
-				return known, nil
-			}
-			connection, err := saveConnection(ctx, admin, http.MethodPut, known.ID, "/"+known.Connection.ID,
-				d.clientID(rl.id), issuer, secret)
-			known.Connection = connection
-			return known, err
+	known, exists := old.findOrganization(rl.id, d.slug)
+	path := "/organizations/" + url.PathEscape(known.ID)
+	var err error
+	if exists {
+		if exists, err = admin.exists(ctx, path); err != nil {
+			return OrganizationManifest{}, err
 		}
 	}
-	return createDemoOrganization(ctx, rl, admin, d, issuer, secret)
+	if !exists {
+		return createDemoOrganization(ctx, rl, admin, d, issuer, secret)
+	}
+	known.SCIM.Base = rl.url() + "/scim/v2/" + known.ID
+	if known.Connection.Issuer != issuer {
+		body := connectionFields(d.clientID(rl.id), issuer, secret)
+		err = admin.do(ctx, http.MethodPut, path+"/connections/"+known.Connection.ID, body, &known.Connection)
+	}
+	return known, err
 }
 
 // createDemoOrganization creates the demo organization with a SCIM token, a connection and provisioned users.
 func createDemoOrganization(
-	ctx context.Context, rl regionLayout, admin region.API, d demoOrganization, issuer, secret string,
+	ctx context.Context, rl regionLayout, admin client, d demoOrganization, issuer, secret string,
 ) (OrganizationManifest, error) {
 	var none OrganizationManifest
-	var org, token struct {
-		ID    string `json:"id"`
-		Token string `json:"token"`
-	}
-	body := map[string]any{"slug": d.slug, "name": d.name, "domains": []string{d.domain}}
-	if err := admin.Do(ctx, http.MethodPost, "/organizations", body, &org); err != nil {
-		return none, err
-	}
-	path := "/organizations/" + url.PathEscape(org.ID)
-	if err := admin.Do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
-		return none, err
-	}
-	connection, err := saveConnection(ctx, admin, http.MethodPost, org.ID, "", d.clientID(rl.id), issuer, secret)
+	id, err := createOrganization(ctx, admin, d, "active")
 	if err != nil {
 		return none, err
 	}
-	o := newOrganizationManifest(rl, org.ID, token.Token, connection)
-	scim := region.API{Client: admin.Client, Base: o.SCIM.Base, Token: token.Token}
+	path := "/organizations/" + url.PathEscape(id)
+	var token struct{ Token string }
+	// If an attempt is applied although it gets 503, nobody learns that token.
+	if err := admin.do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
+		return none, err
+	}
+	connection, err := createFirstConnection(ctx, admin, path+"/connections", connectionFields(d.clientID(rl.id), issuer, secret))
+	if err != nil {
+		return none, err
+	}
+	o := newOrganizationManifest(rl, id, token.Token, ConnectionManifest{ID: connection, Issuer: issuer})
+	scim := admin
+	scim.api.Base, scim.api.Token = o.SCIM.Base, token.Token
 	owner, err := provisionUsersAndGroups(ctx, scim, d)
 	if err != nil {
 		return none, err
@@ -127,7 +129,7 @@ func createDemoOrganization(
 	if err := syncStaffChanges(ctx, scim, d); err != nil {
 		return none, err
 	}
-	if err := admin.Do(ctx, http.MethodPut, path+"/users/"+owner+"/roles/owner", map[string]any{}, nil); err != nil {
+	if err := admin.do(ctx, http.MethodPut, path+"/users/"+owner+"/roles/owner", map[string]any{}, nil); err != nil {
 		return none, err
 	}
 	return o, mapAdministratorsGroup(ctx, admin, path+"/access")
@@ -151,7 +153,7 @@ func ownerConsoleURL(rl regionLayout, connection ConnectionManifest) string {
 
 // provisionUsersAndGroups creates users and groups through SCIM. It returns the ID of the first user, who will become
 // the owner of the organization.
-func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganization) (owner string, err error) {
+func provisionUsersAndGroups(ctx context.Context, scim client, d demoOrganization) (owner string, err error) {
 	members := make(map[string][]map[string]any)
 	var groups []string // in order of first appearance
 	for _, person := range d.people {
@@ -174,7 +176,7 @@ func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganiz
 		group := map[string]any{
 			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": name, "members": members[name],
 		}
-		if err := scim.Do(ctx, http.MethodPost, "/Groups", group, nil); err != nil {
+		if _, err := provision(ctx, scim, "/Groups", "displayName", group); err != nil {
 			return "", err
 		}
 	}
@@ -183,7 +185,7 @@ func provisionUsersAndGroups(ctx context.Context, scim region.API, d demoOrganiz
 
 // syncStaffChanges sends the requests of an ordinary day at an identity provider, so that the overview and the logs have
 // something to show: colleagues join, one is promoted, and one leaves.
-func syncStaffChanges(ctx context.Context, scim region.API, d demoOrganization) error {
+func syncStaffChanges(ctx context.Context, scim client, d demoOrganization) error {
 	for _, colleague := range colleagues {
 		change := make(map[string]any)
 		if colleague.newTitle != "" {
@@ -194,7 +196,7 @@ func syncStaffChanges(ctx context.Context, scim region.API, d demoOrganization) 
 		}
 		id, err := provisionUser(ctx, scim, d, colleague.person)
 		if err == nil && len(change) > 0 {
-			err = scim.Do(ctx, http.MethodPatch, "/Users/"+id, map[string]any{
+			err = scim.do(ctx, http.MethodPatch, "/Users/"+id, map[string]any{
 				"schemas":    []string{"urn:ietf:params:scim:api:messages:2.0:PatchOp"},
 				"Operations": []map[string]any{{"op": "replace", "value": change}},
 			}, nil)
@@ -207,41 +209,75 @@ func syncStaffChanges(ctx context.Context, scim region.API, d demoOrganization) 
 }
 
 // provisionUser creates a user through SCIM and returns its ID.
-func provisionUser(ctx context.Context, scim region.API, d demoOrganization, p person) (string, error) {
-	var created struct {
-		ID string `json:"id"`
-	}
-	err := scim.Do(ctx, http.MethodPost, "/Users", map[string]any{
+func provisionUser(ctx context.Context, scim client, d demoOrganization, p person) (string, error) {
+	return provision(ctx, scim, "/Users", "userName", map[string]any{
 		"schemas":  []string{"urn:ietf:params:scim:schemas:core:2.0:User"},
 		"userName": d.email(p), "displayName": p.name, "active": true,
 		"emails": []map[string]any{{"value": d.email(p), "type": "work", "primary": true}},
-	}, &created)
-	return created.ID, err
+	})
 }
 
 // mapAdministratorsGroup maps the administrators group to the administrator role. Like a real user, it previews the change
 // and then applies it.
-func mapAdministratorsGroup(ctx context.Context, admin region.API, path string) error {
+func mapAdministratorsGroup(ctx context.Context, admin client, path string) error {
 	mappings := map[string]any{
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},
 	}
-	var preview struct {
-		Digest string `json:"preview"`
-	}
-	if err := admin.Do(ctx, http.MethodPost, path+"/preview", mappings, &preview); err != nil {
-		return err
-	}
-	mappings["preview"] = preview.Digest
-	return admin.Do(ctx, http.MethodPut, path, mappings, nil)
+	// Each attempt needs its own preview, because the one before may have been applied.
+	return admin.retry(ctx, func() error {
+		var preview struct {
+			Digest string `json:"preview"`
+		}
+		delete(mappings, "preview")
+		if err := admin.do(ctx, http.MethodPost, path+"/preview", mappings, &preview); err != nil {
+			return err
+		}
+		mappings["preview"] = preview.Digest
+		return admin.api.Do(ctx, http.MethodPut, path, mappings, nil)
+	})
 }
 
-func saveConnection(
-	ctx context.Context, admin region.API, method, org, id, clientID, issuer, secret string,
-) (ConnectionManifest, error) {
-	var connection ConnectionManifest
-	body := map[string]any{
-		"issuer": issuer, "client_id": clientID, "client_secret": secret, "auth_method": "client_secret_basic",
+// createOrganization creates an organization whose provisioning has the given state, and returns its ID.
+func createOrganization(ctx context.Context, admin client, d demoOrganization, provisioning string) (string, error) {
+	body := map[string]any{"slug": d.slug, "name": d.name, "domains": []string{d.domain}, "scim": provisioning}
+	return admin.create(ctx, "/organizations", body, func() (string, error) { return findOrganization(ctx, admin, d) })
+}
+
+// findOrganization returns the ID of a demo organization, or an empty string if it does not exist.
+func findOrganization(ctx context.Context, admin client, d demoOrganization) (string, error) {
+	var found api.Organizations
+	if err := admin.do(ctx, http.MethodGet, "/organizations?slug="+d.slug, nil, &found); err != nil || len(found.Organizations) == 0 {
+		return "", err
 	}
-	err := admin.Do(ctx, method, "/organizations/"+url.PathEscape(org)+"/connections"+id, body, &connection)
-	return connection, err
+	if !slices.Contains(found.Organizations[0].Domains, d.domain) {
+		return "", fmt.Errorf("another organization has the slug %s", d.slug)
+	}
+	return found.Organizations[0].ID, nil
+}
+
+func connectionFields(clientID, issuer, secret string) map[string]any {
+	return map[string]any{"issuer": issuer, "client_id": clientID, "client_secret": secret, "auth_method": "client_secret_basic"}
+}
+
+// createFirstConnection adds a connection to an empty list of connections, and returns its ID.
+func createFirstConnection(ctx context.Context, admin client, path string, fields map[string]any) (string, error) {
+	return admin.create(ctx, path, fields, func() (string, error) {
+		var found api.Connections
+		if err := admin.do(ctx, http.MethodGet, path, nil, &found); err != nil || len(found.Connections) == 0 {
+			return "", err
+		}
+		return found.Connections[0].ID, nil
+	})
+}
+
+// provision creates a SCIM resource that the attribute key identifies, and returns its ID.
+func provision(ctx context.Context, scim client, path, key string, resource map[string]any) (string, error) {
+	return scim.create(ctx, path, resource, func() (string, error) {
+		var found struct{ Resources []struct{ ID string } }
+		filter := url.QueryEscape(fmt.Sprintf("%s eq %q", key, resource[key]))
+		if err := scim.do(ctx, http.MethodGet, path+"?filter="+filter, nil, &found); err != nil || len(found.Resources) == 0 {
+			return "", err
+		}
+		return found.Resources[0].ID, nil
+	})
 }

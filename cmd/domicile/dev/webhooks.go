@@ -26,21 +26,33 @@ func (in *installation) startReceiver() error {
 const sampleDeliveries = 15
 
 // addSampleWebhooks gives an organization a log stream and a webhook, which both have deliveries soon.
-func (in *installation) addSampleWebhooks(ctx context.Context, admin region.API, organization string) error {
+func (in *installation) addSampleWebhooks(ctx context.Context, admin client, organization string) error {
 	path, receiver := "/organizations/"+organization, "http://"+in.receiverAddr()
 	stream := map[string]string{"name": "Splunk", "url": receiver + "/services/collector/event", "format": "splunk"}
-	if err := admin.Do(ctx, http.MethodPost, path+"/webhooks", stream, nil); err != nil {
+	if _, err := createWebhook(ctx, admin, path+"/webhooks", stream); err != nil {
 		return err
 	}
-	var webhook api.Webhook
-	fields := map[string]string{"name": "Helpdesk", "url": receiver + "/events"}
-	if err := admin.Do(ctx, http.MethodPost, path+"/webhooks", fields, &webhook); err != nil {
+	webhook, err := createWebhook(ctx, admin, path+"/webhooks", map[string]string{"name": "Helpdesk", "url": receiver + "/events"})
+	if err != nil {
 		return err
 	}
 	var first api.Events
 	query := fmt.Sprintf("/events?last=%d&page_size=1", sampleDeliveries+1)
-	if err := admin.Do(ctx, http.MethodGet, path+query, nil, &first); err != nil {
+	if err := admin.do(ctx, http.MethodGet, path+query, nil, &first); err != nil {
 		return err
 	}
-	return admin.Do(ctx, http.MethodPost, path+"/webhooks/"+webhook.ID+"/replay?after="+first.Next, nil, nil)
+	return admin.do(ctx, http.MethodPost, path+"/webhooks/"+webhook+"/replay?after="+first.Next, nil, nil)
+}
+
+func createWebhook(ctx context.Context, admin client, path string, fields map[string]string) (id string, err error) {
+	return admin.create(ctx, path, fields, func() (string, error) {
+		var found api.Webhooks
+		err := admin.do(ctx, http.MethodGet, path, nil, &found)
+		for _, webhook := range found.Webhooks {
+			if webhook.Name == fields["name"] {
+				return webhook.ID, nil
+			}
+		}
+		return "", err
+	})
 }
