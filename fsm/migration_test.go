@@ -70,7 +70,7 @@ func TestMigrate_convertsBackupAndKeepsItsPosition(t *testing.T) {
 	}
 }
 
-func TestDigest_ignoresErrorTextsFromV0_43(t *testing.T) {
+func TestDigest_ignoresErrorTexts(t *testing.T) {
 	digest := func(level uint64, refusal *directory.Error) [32]byte {
 		s := state.New(testIdentity)
 		s.SetLevel(level)
@@ -84,7 +84,7 @@ func TestDigest_ignoresErrorTextsFromV0_43(t *testing.T) {
 		isEqual bool
 	}{
 		"another text":          {levels.V0_43, directory.Errorf(directory.KindInvalid, "name", "a longer wording"), true},
-		"another text in v0.42": {levels.V0_42, directory.Errorf(directory.KindInvalid, "name", "a longer wording"), false},
+		"another text in v0.42": {levels.V0_42, directory.Errorf(directory.KindInvalid, "name", "a longer wording"), true},
 		"another kind":          {levels.V0_43, directory.Errorf(directory.KindConflict, "name", "one wording"), false},
 		"another field":         {levels.V0_43, directory.Errorf(directory.KindInvalid, "slug", "one wording"), false},
 		"no error":              {levels.V0_43, nil, false},

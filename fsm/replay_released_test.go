@@ -58,7 +58,8 @@ func hashDigests(t *testing.T, log [][]byte) string {
 }
 
 // A data directory ends in commands that need the rules of its release. The log that was written for a later rule also reaches the
-// rule that it replaced. In each line of a file, the first hash comes from that release's own code, and the second from v0.42.
+// rule that it replaced. In each line of a file, the first hash describes the states that the release's own code reached, and the
+// second the state after the migrations of v0.42. Never record these files again: they are the evidence of what the releases did.
 func TestReplay_keepsRulesAndMigrationsOfEveryRelease(t *testing.T) {
 	for release, level := range releasesBeforeV0_42 {
 		t.Run(release, func(t *testing.T) {

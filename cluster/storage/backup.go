@@ -166,12 +166,21 @@ func LoadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity, depth stat
 		return nil, BackupSummary{}, fmt.Errorf("verify backup: %w", err)
 	}
 	summary := Summarize(view)
-	if summary.Digest != [sha256.Size]byte(reader.digest.Sum(nil)) {
+	stored := [sha256.Size]byte(reader.digest.Sum(nil))
+	if summary.Digest != stored && !matchesWithErrorTexts(view, stored) {
 		return nil, BackupSummary{}, fmt.Errorf("%w: the restored state does not match the original",
 			errDamagedBackup)
 	}
 	summary.Key, summary.Size = found.Key, reader.size
 	return view, summary, nil
+}
+
+// matchesWithErrorTexts reports whether the ledger has the given digest if the texts of its
+// remembered errors count too. They do in a backup whose level is below that of v0.43.
+func matchesWithErrorTexts(view *state.View, digest [sha256.Size]byte) bool {
+	hash := sha256.New()
+	err := view.WithQuietSince(0).WriteSnapshot(hash)
+	return err == nil && [sha256.Size]byte(hash.Sum(nil)) == digest
 }
 
 // Summarize returns a summary of the ledger. It does not set Key or Size.

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +13,10 @@ import (
 	"time"
 
 	"domicile/fsm"
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/seal"
 )
@@ -55,6 +59,37 @@ func TestReadBackupKeyIDs_includesKeysUsedForSecrets(t *testing.T) {
 	if keys, err := ReadBackupKeyIDs(bytes.NewReader(mustWriteBackup(t, s.Publish(), ring))); err != nil ||
 		!slices.Equal(keys, []string{old.ActiveID(), ring.ActiveID()}) {
 		t.Errorf("BackupKeys() = %q, %v; want the old and the active key", keys, err)
+	}
+}
+
+// Up to v0.42, a backup and its digest contained the texts of remembered errors.
+func TestVerifyBackup_acceptsErrorTextsOfOlderReleases(t *testing.T) {
+	ledger := fsmtest.New(t, state.Identity{Region: testIdentity.Region, Cluster: testIdentity.Cluster}, levels.V0_42)
+	if _, err := ledger.Propose(t.Context(), command.Command{Organization: "missing", Payload: &command.DeleteOrganization{}}); err == nil {
+		t.Fatal("the command was not refused")
+	}
+	view, ring := ledger.FSM.View(), seal.GenerateKeyring()
+	var snapshot bytes.Buffer
+	if err := view.WriteSnapshot(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	digest := sha256.Sum256(snapshot.Bytes())
+	if digest == view.Digest() {
+		t.Fatal("the snapshot has no error text")
+	}
+
+	line := slices.Collect(bytes.Lines(mustWriteBackup(t, view, ring)))[0]
+	backup := bytes.NewBuffer(slices.Clone(line))
+	stream, err := newBackupBox(ring, testIdentity).NewWriter(backup, line)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = stream.Write(append(snapshot.Bytes(), digest[:]...))
+	if err := errors.Join(err, stream.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if summary, err := VerifyBackup(backup, ring); err != nil || summary.Digest != view.Digest() {
+		t.Errorf("the digest is %x, want %x: %v", summary.Digest, view.Digest(), err)
 	}
 }
 
