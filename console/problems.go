@@ -296,7 +296,7 @@ func findSyncErrorGuide(row *api.SyncRow) ui.Guide {
 
 func explainSyncFailure(req *Request, row *api.SyncRow) string {
 	detail := strings.TrimPrefix(row.Detail, directory.NotDeactivated)
-	return ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "", detail).Message()))
+	return ui.ToSentence(req.Language.TranslateText(detail))
 }
 
 // checkLockout adds a warning if an outage of the identity provider would lock out everyone who can repair single sign-on.

@@ -188,7 +188,7 @@ func loadLastSyncFailure(req *Request, _ *setupFlow) (any, error) {
 	if err != nil || i < 0 || log.Rows[i].Outcome != "failed" {
 		return "", err
 	}
-	return ui.ToSentence(req.Language.Translate(directory.ParseStoredError(0, "", log.Rows[i].Detail).Message())), nil
+	return ui.ToSentence(req.Language.TranslateText(log.Rows[i].Detail)), nil
 }
 
 // setupGroups is the data for the step that maps groups. It has only the first groups; the group mappings page has all.

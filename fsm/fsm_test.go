@@ -38,6 +38,7 @@ func TestRetry_returnsFirstResult(t *testing.T) {
 	first := l.newCommand("acme", createUserCommand(1))
 	rejected := l.newCommand("acme", createUserCommand(0))
 	want := l.send(first, rejected)
+	want[1].Error.Format, want[1].Error.Args = "", nil // The ledger remembers only the text.
 	seq := l.fsm.View().Seq()
 	check := func(when string) {
 		t.Helper()

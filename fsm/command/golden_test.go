@@ -141,8 +141,9 @@ func TestEntry_golden(t *testing.T) {
 }
 
 func TestResult_golden(t *testing.T) {
-	stale := directory.Errorf(directory.KindStale, "version", "the resource is at version %d (expected %d)", 2, 1)
-	stale.RetryAfter = time.Second
+	stale := &directory.Error{
+		Kind: directory.KindStale, Field: "version", Detail: "the resource is at version 2, not 1", RetryAfter: time.Second,
+	}
 	results := map[string]command.Result{
 		"result":       {Seq: 300, Version: 299, Changed: true, Created: start, Modified: start + 1},
 		"result_error": {Seq: 301, Error: stale},

@@ -16,7 +16,7 @@ type Result struct {
 	Changed  bool           // false if the command was a no-op
 	Created  directory.Time // creation time of the affected resource
 	Modified directory.Time
-	// Error is the ledger's refusal, or nil on success. Its underlying cause (Err) is not encoded.
+	// Error is the ledger's refusal, or nil on success. Only its Kind, Field, Detail and RetryAfter are encoded.
 	Error *directory.Error
 }
 
@@ -41,7 +41,7 @@ func (r *Result) Encode(w *wire.Writer) {
 	}
 	w.Uint(uint64(r.Error.Kind))
 	w.Text(r.Error.Field)
-	w.Text(r.Error.StoredDetail())
+	w.Text(r.Error.Detail)
 	w.Int(int64(r.Error.RetryAfter))
 }
 
@@ -52,9 +52,9 @@ func DecodeResult(r *wire.Reader) Result {
 		Created: directory.Time(r.Int()), Modified: directory.Time(r.Int()),
 	}
 	if kind := r.Uint(); kind != 0 {
-		field, stored := r.Text(), r.Text()
-		res.Error = directory.ParseStoredError(directory.Kind(min(kind, math.MaxUint8)), field, stored)
-		res.Error.RetryAfter = time.Duration(r.Int())
+		res.Error = &directory.Error{
+			Kind: directory.Kind(min(kind, math.MaxUint8)), Field: r.Text(), Detail: r.Text(), RetryAfter: time.Duration(r.Int()),
+		}
 	}
 	return res
 }

@@ -132,15 +132,13 @@ func (r *SyncRow) Anonymize() {
 	}
 }
 
-// WithoutValues returns a copy of the error with all quoted values and email addresses removed. The copy's Detail is
-// based on e.StoredDetail, the version of the message that the ledger stores.
+// WithoutValues returns a copy of the error with all quoted values and email addresses removed.
 func (e *Error) WithoutValues() *Error {
-	next, stored := *e, e.StoredDetail()
-	next.Detail = stored
+	next := *e
 	next.Format = ""
 	next.Args = nil
-	if first, last := strings.IndexByte(stored, '"'), strings.LastIndexByte(stored, '"'); first < last {
-		next.Detail = stored[:first] + `"…"` + stored[last+1:]
+	if first, last := strings.IndexByte(e.Detail, '"'), strings.LastIndexByte(e.Detail, '"'); first < last {
+		next.Detail = e.Detail[:first] + `"…"` + e.Detail[last+1:]
 	}
 	words := strings.Split(next.Detail, " ")
 	for i, word := range words {

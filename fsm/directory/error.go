@@ -60,8 +60,8 @@ type Error struct {
 	Kind       Kind
 	Field      string        // the invalid attribute or parameter, if any
 	Detail     string        // message for the caller
-	Format     string        // format string of Detail; empty if Detail is a literal message
-	Args       []any         // arguments for Format
+	Format     string        // format string of Detail; empty if Detail is a literal message; never replicated
+	Args       []any         // arguments for Format; never replicated
 	RetryAfter time.Duration // for KindUnavailable, how long to wait before retrying
 	Err        error         // underlying cause; never shown to the caller or replicated
 	Others     []*Error      // errors in other fields of the same request; never replicated

@@ -2,6 +2,7 @@ package conflict
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -28,9 +29,8 @@ func Explain(view *state.View, c command.Command, refusal *directory.Error) dire
 	case *command.CheckDomain:
 		return DomainTaken.withOrganization(view.OrganizationByDomain(p.Name))
 	case *command.AddSubdomains:
-		if field == "names" && len(refusal.Args) > 0 {
-			domain, _ := refusal.Args[0].(string)
-			return DomainTaken.withOrganization(view.OrganizationByDomain(domain))
+		if field == "names" {
+			return explainSubdomains(view, c.Organization, p)
 		}
 	case *command.CreateUser:
 		return explainUser(o, p, field)
@@ -41,7 +41,7 @@ func Explain(view *state.View, c command.Command, refusal *directory.Error) dire
 			ID: p.ID, Issuer: p.Issuer, ClientID: p.ClientID, ConnectionSettings: p.ConnectionSettings, Domains: p.Domains,
 		}, field)
 	case *command.PutConnectionRequest:
-		return explainRequest(view, p, c.Organization, refusal)
+		return explainRequest(view, o, p, field)
 	case *command.StepConnectionRequest:
 		if request, ok := o.ConnectionRequest(p.ID); ok {
 			return explainConnection(view, o, request.ToConnection(), field)
@@ -71,6 +71,19 @@ func explainOrganization(
 		return DomainTaken.Alone()
 	}
 	return directory.Conflict{}
+}
+
+// explainSubdomains finds the organization that has one of the names, or a domain between a name
+// and the parent.
+func explainSubdomains(view *state.View, id directory.OrganizationID, p *command.AddSubdomains) directory.Conflict {
+	for _, name := range p.Names {
+		for domain := name; directory.IsSubdomain(domain, p.Parent); _, domain, _ = strings.Cut(domain, ".") {
+			if holder, ok := view.OrganizationByDomain(domain); ok && holder.Record().ID != id {
+				return DomainTaken.withOrganization(holder, true)
+			}
+		}
+	}
+	return DomainTaken.Alone()
 }
 
 func explainUser(o *state.Organization, p *command.CreateUser, field string) directory.Conflict {
@@ -166,19 +179,21 @@ func explainConnection(view *state.View, o *state.Organization, next *directory.
 	return directory.Conflict{}
 }
 
-func explainRequest(
-	view *state.View, p *command.PutConnectionRequest, org directory.OrganizationID, refusal *directory.Error,
-) directory.Conflict {
-	switch refusal.Field {
+func explainRequest(view *state.View, o *state.Organization, p *command.PutConnectionRequest, field string) directory.Conflict {
+	switch field {
 	case "id":
 		return ConnectionIDTaken.withConnection(view.Connection(p.Connection))
-	case "connection":
-		// Two errors have this field. Only one has an argument, which is the ID of the other request.
-		if len(refusal.Args) == 0 {
+	case "connection": // Two errors have this field. The ledger checks for them in this order.
+		connection, _ := view.Connection(p.Connection)
+		if p.ExpectProvider != "" && p.ExpectProvider != connection.ProviderFingerprint() {
 			return ConnectionChanged.Alone()
 		}
-		id, _ := refusal.Args[0].(string)
-		return RequestInProgress.With(org, id)
+		for other := range o.ConnectionRequests() {
+			if other.ID != p.ID && other.Connection == p.Connection && other.State.IsEditable() {
+				return RequestInProgress.With(o.Record().ID, string(other.ID))
+			}
+		}
+		return RequestInProgress.Alone()
 	}
 	return directory.Conflict{}
 }

@@ -290,3 +290,11 @@ func TestConflict_whenAnOrganizationGetsAnotherDomain(t *testing.T) {
 	got := env.Do(regiontest.AdminRequest{Method: "PATCH", Path: acme.Path, Body: `{"domains":["acme.example","other.example"]}`})
 	wantConflict(t, got, "domains", conflictWith("domain_taken", other.ID, string(other.ID)))
 }
+
+func TestConflict_whenASubdomainIsBelowAnotherOrganizationsDomain(t *testing.T) {
+	env := newFollowerEnv(t)
+	acme, other := env.NewOrgFixture("acme"), env.NewOrgFixture("other")
+	env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "PATCH", Path: other.Path, Body: `{"domains":["other.example","labs.acme.example"]}`})
+	got := env.Do(creation(acme.Path+"/domains/acme.example/subdomains", `{"names":["uk.acme.example","a.labs.acme.example"]}`))
+	wantConflict(t, got, "names", conflictWith("domain_taken", other.ID, string(other.ID)))
+}
