@@ -75,7 +75,7 @@ var importTable = map[string][]string{
 		"cluster/agreement", "cluster/peer", "cluster/raftfix", "cluster/storage", "fsm", "fsm/command", "fsm/state",
 		"fsm/levels", "fsm/wire", "fsm/directory", "internal/...",
 	},
-	"cluster/peer":      {"fsm/command", "fsm/wire", "internal/seal"},
+	"cluster/peer":      {"fsm/command", "fsm/levels", "fsm/wire", "internal/seal"},
 	"cluster/agreement": {},
 	"cluster/raftfix":   {},
 	"cluster/storage":   {"fsm", "fsm/state", "fsm/wire", "internal/newfile", "internal/pause", "internal/seal"},

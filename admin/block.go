@@ -56,7 +56,7 @@ func (s *Service) listRefusedAccounts(_ context.Context, _ api.Call, o *state.Or
 			})
 		}
 	}
-	for hold := range o.Holds() { // A hold is the only record of an answer without candidates, and of any during an upgrade.
+	for hold := range o.Holds() { // A hold is the only record of an answer without candidates.
 		if _, isStored := o.DeclinedAccount(hold.DeclinedID()); hold.Declined && !isStored && hold.Cause != directory.HoldDuplicate {
 			all = append(all, api.RefusedAccount{ID: hold.ID, Email: hold.Account.Email, Created: hold.First.UTC(), Declined: true})
 		}

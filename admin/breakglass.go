@@ -41,7 +41,7 @@ func (s *Service) clearBreakGlassMark(ctx context.Context, call api.Call, in api
 	if !slices.Contains(o.Record().BreakGlass, address) {
 		return api.BreakGlassAccount{}, directory.Errorf(directory.KindNotFound, "email", "no break-glass account has this address")
 	}
-	if len(o.BreakGlassMarks(address)) > 0 { // During an upgrade, there are no marks, and the command would have to wait.
+	if len(o.BreakGlassMarks(address)) > 0 {
 		_, err = s.Propose(ctx, call, &command.ClearBreakGlassMark{Email: address})
 	}
 	return api.BreakGlassAccount{Email: address, Status: directory.BreakGlassActive.String()}, err

@@ -140,7 +140,7 @@ func findQuestion(view *state.View, o *state.Organization, id string) (question,
 		if user.Is(directory.Unconfirmed) {
 			return newUserQuestion(o, user), nil
 		}
-		if q, ok := findTwinQuestion(view, o, user); ok {
+		if q, ok := findTwinQuestion(o, user); ok {
 			return q, nil
 		}
 	}
@@ -159,11 +159,12 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	if err != nil {
 		return api.Holds{}, err
 	}
-	list := listQuestions
-	if in.Cause == directory.HoldTwin.String() {
-		list = listTwinQuestions
+	var all []question
+	if candidate := directory.ResourceID(in.Candidate); in.Cause == directory.HoldTwin.String() {
+		all = listTwinQuestions(o, candidate)
+	} else {
+		all = listQuestions(view, o, candidate)
 	}
-	all := list(view, o, directory.ResourceID(in.Candidate))
 	selected := collections.Filter(slices.Values(all), func(q question) bool {
 		return (in.Cause == "" || q.cause.String() == in.Cause) && (after == "" || q.position() > after)
 	})

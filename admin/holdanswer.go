@@ -178,7 +178,7 @@ func (s *Service) planDifferentPerson(
 		return &command.ConfirmUser{ID: q.user.ID, ExpectVersion: q.version, NotBlocked: true}, nil
 	}
 	if q.hold == nil {
-		return s.planSplit(view, o, q.user, in.KeepGroups)
+		return s.planSplit(o, q.user, in.KeepGroups)
 	}
 	if user := findReusedUser(o, q.hold); user != nil {
 		if in.HolderEmail != "" {
@@ -187,7 +187,7 @@ func (s *Service) planDifferentPerson(
 		if in.UserVersion != 0 && in.UserVersion != user.Version {
 			return nil, changedError()
 		}
-		split, err := s.planSplit(view, o, user, in.KeepGroups)
+		split, err := s.planSplit(o, user, in.KeepGroups)
 		return split, cmp.Or(err, s.access.CheckNotLastOwner(o, call, user.ID))
 	}
 	holder := findHolder(o, q.hold.Account.Email)

@@ -5,14 +5,13 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
 )
 
 // planSplit returns the command that gives the new person of a reused record a user of their own.
-func (s *Service) planSplit(view *state.View, o *state.Organization, user *directory.User, keepGroups []string) (command.Payload, error) {
+func (s *Service) planSplit(o *state.Organization, user *directory.User, keepGroups []string) (command.Payload, error) {
 	split := &command.ConfirmUser{ID: user.ID, ExpectVersion: user.Version, NewID: directory.ResourceID(s.deps.NewID())}
 	for _, id := range keepGroups {
 		group, ok := o.Group(directory.ResourceID(id))
@@ -22,9 +21,7 @@ func (s *Service) planSplit(view *state.View, o *state.Organization, user *direc
 		if group.IsFromSignIn() {
 			return nil, directory.Errorf(directory.KindInvalid, "keep_groups", "the group %q comes from sign-ins, so the new user cannot keep it", id)
 		}
-		if view.Level() >= levels.V0_43 { // Until the upgrade is complete, the new user keeps every group.
-			split.KeepGroups = append(split.KeepGroups, group.ID)
-		}
+		split.KeepGroups = append(split.KeepGroups, group.ID)
 	}
 	return split, nil
 }

@@ -6,7 +6,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/service/ledger"
@@ -31,12 +30,9 @@ func (s *Service) resetLinks(ctx context.Context, call api.Call, in api.LinkRese
 		return api.LinkResetDone{}, ledger.NotFoundError("connection", call.ID)
 	}
 	users := listLinkedUsers(o, connection, view.Timestamp())
-	switch {
-	case in.DryRun: // Only the first batch can be refused.
+	if in.DryRun { // Only the first batch can be refused.
 		_, err = s.Preview(view, call, nextLinkBatch(connection, users, 0))
-	case view.Level() < levels.V0_43: // Batches would have to wait for the end of the upgrade.
-		_, err = s.Propose(ctx, call, &command.DeleteLink{All: true, Connection: connection.ID})
-	default:
+	} else {
 		err = s.resetLinksInBatches(ctx, call, connection, users)
 	}
 	return api.LinkResetDone{DryRun: in.DryRun, Users: len(users)}, err

@@ -11,7 +11,6 @@ import (
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -28,8 +27,8 @@ const linkedUsers = 900
 
 func linkedUserID(i int) directory.ResourceID { return directory.ResourceID(fmt.Sprint("user-", i)) }
 
-func newManyLinks(t *testing.T, level uint64) *manyLinks {
-	m := &manyLinks{harness: newHarnessAtLevel(t, level), afterFirst: func() error { return nil }}
+func newManyLinks(t *testing.T) *manyLinks {
+	m := &manyLinks{harness: newHarness(t), afterFirst: func() error { return nil }}
 	m.connection, _ = m.createOrganizationWithConnection(t, "acme")
 	m.Ledger.MustApplyMany(m.connection.Organization, linkedUsers, func(i int) command.Payload {
 		id := linkedUserID(i)
@@ -77,7 +76,7 @@ func (m *manyLinks) countAuditEntries(t *testing.T) (n int) {
 }
 
 func TestResetLinks_runsInBatchesAndKeepsNewLinks(t *testing.T) {
-	m := newManyLinks(t, levels.Max)
+	m := newManyLinks(t)
 	m.afterFirst = func() error {
 		last := linkedUserID(linkedUsers - 1)
 		m.Ledger.MustApply(m.connection.Organization, &command.DeleteLink{All: true, User: last})
@@ -95,7 +94,7 @@ func TestResetLinks_runsInBatchesAndKeepsNewLinks(t *testing.T) {
 }
 
 func TestResetLinks_canBeRepeatedAfterFailure(t *testing.T) {
-	m := newManyLinks(t, levels.Max)
+	m := newManyLinks(t)
 	m.afterFirst = func() error { return directory.Unavailable(time.Second, nil, "the write timed out; try again") }
 	apitest.WantRejected(t, m, api.Do.ResetLinks, m.call(), directory.KindUnavailable, "", api.LinkReset{})
 	left := len(m.subjects())
@@ -118,7 +117,7 @@ func (p punctualProposer) Propose(ctx context.Context, c command.Command) (comma
 }
 
 func TestResetLinks_outlastsItsRequest(t *testing.T) {
-	m := newManyLinks(t, levels.Max)
+	m := newManyLinks(t)
 	deps := apitest.NewDeps(t, m.Harness)
 	deps.Proposer = punctualProposer{deps.Proposer}
 	service, err := admin.New(deps)
@@ -134,7 +133,7 @@ func TestResetLinks_outlastsItsRequest(t *testing.T) {
 }
 
 func TestResetLinks_beginsWithOwners(t *testing.T) {
-	m := newManyLinks(t, levels.Max)
+	m := newManyLinks(t)
 	owner := linkedUserID(linkedUsers - 1)
 	m.Ledger.MustApply(m.connection.Organization, &command.ChangeGrants{Put: []command.Grant{{User: owner, Role: directory.RoleOwner}}})
 	m.afterFirst = func() error {
@@ -146,15 +145,8 @@ func TestResetLinks_beginsWithOwners(t *testing.T) {
 	apitest.Run(t, m, api.Do.ResetLinks, m.call(), api.LinkReset{})
 }
 
-func TestResetLinks_isOneCommandDuringUpgrade(t *testing.T) {
-	m := newManyLinks(t, levels.V0_42)
-	if done := apitest.Run(t, m, api.Do.ResetLinks, m.call(), api.LinkReset{}); done.Users != linkedUsers || m.batches != 1 || len(m.subjects()) > 0 {
-		t.Errorf("%d users were unlinked in %d commands, and %d links are left", done.Users, m.batches, len(m.subjects()))
-	}
-}
-
 func TestResetLinks_dryRunCountsWhomTheWholeCommandAffects(t *testing.T) {
-	m := newManyLinks(t, levels.Max)
+	m := newManyLinks(t)
 	org := m.connection.Organization
 	put := command.NewPutConnection(m.connection)
 	put.ClientID = "another client" // Every link is retired.

@@ -12,7 +12,6 @@ import (
 	"domicile/admin/input"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -134,7 +133,7 @@ func (s *Service) createOrganization(ctx context.Context, call api.Call, in api.
 	}
 	org := directory.Organization{ID: directory.OrganizationID(s.deps.NewID())}
 	org.Slug = in.Slug
-	org.DeriveEmails = view.Level() >= levels.V0_43 // Until an upgrade is complete, the setting cannot be stored.
+	org.DeriveEmails = true
 	if err := setOrganizationFields(&org, &in.OrganizationFields); err != nil {
 		return api.Organization{}, err
 	}

@@ -3,7 +3,6 @@ package admin
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -19,8 +18,8 @@ func newLeaversTwinQuestion(o *state.Organization, user *directory.User) questio
 }
 
 // findTwinQuestion returns the question about a twin who still has access. An unconfirmed user has a more urgent one under the same ID.
-func findTwinQuestion(view *state.View, o *state.Organization, user *directory.User) (question, bool) {
-	if view.Level() < levels.V0_43 || user.Is(directory.Unconfirmed|directory.Blocked) {
+func findTwinQuestion(o *state.Organization, user *directory.User) (question, bool) {
+	if user.Is(directory.Unconfirmed | directory.Blocked) {
 		return question{}, false
 	}
 	q := question{id: string(user.ID), version: user.Version, cause: directory.HoldTwin, first: user.Created, user: user}
@@ -33,7 +32,7 @@ func findTwinQuestion(view *state.View, o *state.Organization, user *directory.U
 
 // listTwinQuestions is like listQuestions, but for the twins who still have access. Nobody waits for these answers, and finding them
 // visits many users, so they have a list of their own.
-func listTwinQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
+func listTwinQuestions(o *state.Organization, only directory.ResourceID) (all []question) {
 	var users []*directory.User
 	if only == "" {
 		users = o.Twins()
@@ -41,7 +40,7 @@ func listTwinQuestions(view *state.View, o *state.Organization, only directory.R
 		users = append(o.TwinsOf(user), user)
 	}
 	for _, user := range users {
-		if q, ok := findTwinQuestion(view, o, user); ok {
+		if q, ok := findTwinQuestion(o, user); ok {
 			all = append(all, q)
 		}
 	}

@@ -86,11 +86,6 @@ func (n *Node) awaitLevel(ctx context.Context, level uint64) error {
 	return nil
 }
 
-func (n *Node) checkRelease(ctx context.Context, other peer.Address) error {
-	_, err := fetchProgress(ctx, n.callers, other)
-	return err
-}
-
 // checkLoggedLevels returns an error if replaying the log from the given level would reach one that lies between two releases. The
 // state machine would halt there, but only after an election has changed the log.
 func checkLoggedLevels(logs raft.LogStore, level uint64) error {

@@ -158,7 +158,7 @@ func (n *Node) start(ctx context.Context, settings storage.Settings) (err error)
 	n.link = peer.NewLink(peer.Config{
 		Self: n.self, Credentials: config.Credentials, Listener: listener, Dial: config.Dial, Resolve: config.Resolve,
 		Logger: n.logger, OnReject: n.metrics.refusedPeers.Inc, CheckBlocked: n.encodeRejectionIfRemoved,
-		OnMisdirected: n.calls.record, CheckRelease: n.checkRelease,
+		OnMisdirected: n.calls.record,
 	})
 	n.callers = peer.NewClient(n.link)
 	n.fsm = fsm.New(state.Identity{Region: n.identity.Region, Cluster: n.identity.Cluster}, n.onHalt)

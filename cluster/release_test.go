@@ -73,7 +73,7 @@ func newStoppedCluster(t *testing.T, level uint64) (c *clustertest.Cluster, memb
 	return c, members
 }
 
-// olderPeer speaks the protocols of the releases up to v0.42. It reports a level, and counts the Raft traffic that it gets.
+// olderPeer speaks the protocols of the release that has its level. It reports that level, and counts the Raft traffic that it gets.
 type olderPeer struct {
 	config    cluster.Config
 	self      peer.Address
@@ -82,10 +82,16 @@ type olderPeer struct {
 }
 
 const (
-	oldRaftProtocol = "domicile-raft/1"
-	callProgress    = 8
-	silent          = 0 // the level of a peer that never responds
+	callProgress = 8
+	silent       = 0 // the level of a peer that never responds
 )
+
+func (p *olderPeer) raftProtocols() []string {
+	if p.level < levels.V0_43 {
+		return []string{"domicile-raft/1"}
+	}
+	return []string{fmt.Sprint("domicile-raft/", p.level), "domicile-raft/1"}
+}
 
 func startOlderPeer(t *testing.T, config cluster.Config, self peer.Address, level uint64) *olderPeer {
 	t.Helper()
@@ -109,7 +115,7 @@ func startOlderPeer(t *testing.T, config cluster.Config, self peer.Address, leve
 func (p *olderPeer) serve(plain net.Conn) {
 	defer plain.Close()
 	config := p.config.Credentials.ServerConfig()
-	config.NextProtos = []string{oldRaftProtocol, peer.ProtocolCall}
+	config.NextProtos = append(p.raftProtocols(), peer.ProtocolCall)
 	conn := tls.Server(plain, config)
 	var helloSize uint16
 	r := bufio.NewReader(conn)
@@ -117,7 +123,7 @@ func (p *olderPeer) serve(plain net.Conn) {
 		return
 	}
 	_, _ = r.Discard(int(helloSize))
-	if conn.ConnectionState().NegotiatedProtocol == oldRaftProtocol {
+	if conn.ConnectionState().NegotiatedProtocol != peer.ProtocolCall {
 		if _, err := r.ReadByte(); err == nil {
 			p.raftBytes.Add(1)
 		}
@@ -162,7 +168,7 @@ func (s olderStream) Dial(server raft.ServerAddress, _ time.Duration) (net.Conn,
 		return nil, err
 	}
 	config := s.config.Credentials.ClientConfig(peer.NodeName(to.ID))
-	config.NextProtos = []string{oldRaftProtocol}
+	config.NextProtos = s.raftProtocols()
 	var hello wire.Writer
 	hello.Text(string(to.ID))
 	hello.Text(string(s.self.ID))
@@ -173,27 +179,31 @@ func (s olderStream) Dial(server raft.ServerAddress, _ time.Duration) (net.Conn,
 }
 
 func TestOlderPeer_isRefusedAndChangesNothing(t *testing.T) {
-	clustertest.OnFakeClock(t, func(t *testing.T) {
-		c, members := newStoppedCluster(t, levels.V0_41)
-		old, node := startOlderPeer(t, c.Config(1), members[1], levels.V0_41), c.Start(0)
-		if err := old.lead(t, members[0], 7); err == nil {
-			t.Error("the node followed a leader of v0.41")
-		}
-		time.Sleep(10 * time.Second)
-		const want = "node-1 runs release-24, but only v0.42 can run beside this release. Stop all nodes"
-		if status := node.Status(); !strings.Contains(status.Ready, want) || status.Term != 1 || status.Last != 2 {
-			t.Errorf("the node is in term %d with %d entries, and reports %q", status.Term, status.Last, status.Ready)
-		}
-		if old.raftBytes.Load() != 0 {
-			t.Error("the node asked the old peer for its vote")
-		}
-	})
+	for name, level := range map[string]uint64{"v0.41": levels.V0_41, "v0.42": levels.V0_42} {
+		t.Run(name, func(t *testing.T) {
+			clustertest.OnFakeClock(t, func(t *testing.T) {
+				c, members := newStoppedCluster(t, level)
+				old, node := startOlderPeer(t, c.Config(1), members[1], level), c.Start(0)
+				if err := old.lead(t, members[0], 7); err == nil {
+					t.Error("the node followed the old leader")
+				}
+				time.Sleep(10 * time.Second)
+				const want = "node-1 runs another release, but only v0.43 can run beside this release. Stop all nodes"
+				if status := node.Status(); !strings.Contains(status.Ready, want) || status.Term != 1 || status.Last != 2 {
+					t.Errorf("the node is in term %d with %d entries, and reports %q", status.Term, status.Last, status.Ready)
+				}
+				if old.raftBytes.Load() != 0 {
+					t.Error("the node asked the old peer for its vote")
+				}
+			})
+		})
+	}
 }
 
 func TestOlderPeer_ofPreviousReleaseIsAccepted(t *testing.T) {
 	clustertest.OnFakeClock(t, func(t *testing.T) {
-		c, members := newStoppedCluster(t, levels.V0_42)
-		old, node := startOlderPeer(t, c.Config(1), members[1], levels.V0_42), c.Start(0)
+		c, members := newStoppedCluster(t, levels.Previous)
+		old, node := startOlderPeer(t, c.Config(1), members[1], levels.Previous), c.Start(0)
 		if err := old.lead(t, members[0], 7); err != nil || node.Status().Term != 7 {
 			t.Errorf("the node is in term %d: %v", node.Status().Term, err)
 		}
@@ -202,13 +212,13 @@ func TestOlderPeer_ofPreviousReleaseIsAccepted(t *testing.T) {
 }
 
 func TestLevel_majorityReachesPreviousReleaseAndAllNodesTheNewest(t *testing.T) {
-	for name, startThird := range map[string]bool{"a node is down": false, "a node runs v0.41": true} {
+	for name, startThird := range map[string]bool{"a node is down": false, "a node runs v0.42": true} {
 		t.Run(name, func(t *testing.T) {
 			clustertest.OnFakeClock(t, func(t *testing.T) {
 				c, members := newStoppedCluster(t, levels.V0_19)
 				old := new(olderPeer)
 				if startThird {
-					old = startOlderPeer(t, c.Config(2), members[2], levels.V0_41)
+					old = startOlderPeer(t, c.Config(2), members[2], levels.V0_42)
 				}
 				c.Start(0)
 				c.Start(1)
@@ -264,7 +274,7 @@ func TestLevel_nodeThatWaitsNamesTheOldPeer(t *testing.T) {
 			nodes = append(nodes, node)
 		}
 		clustertest.Eventually(t, "a node names the peer", func() bool {
-			return strings.Contains(fmt.Sprint(nodes[0].CheckReady(), nodes[1].CheckReady()), "raised from 24: node-2 runs release-24")
+			return strings.Contains(fmt.Sprint(nodes[0].CheckReady(), nodes[1].CheckReady()), "raised from 24: node-2 runs another release")
 		}, func() any { return nodes[0].CheckReady() })
 	})
 }

@@ -67,7 +67,7 @@ func (p webhookPage) replay(in api.WebhookReplay, result Result) Action {
 func (p webhookPage) skip(result Result) Action {
 	return func(req *Request) (Result, error) {
 		shown := req.Form.Get("event")
-		if shown == "" { // The page is from before an upgrade. Without an ID, the operation would skip whatever fails now.
+		if shown == "" { // Without an ID, the operation would skip whatever fails now.
 			return Result{}, directory.OutdatedSkipError()
 		}
 		return p.replay(api.WebhookReplay{Skip: true, Event: shown}, result)(req)

@@ -49,7 +49,7 @@ func hasManyUsers(o *state.Organization, _ command.Payload) bool {
 }
 
 // findPreparableOrganization returns the published version of the command's organization, if the effects on its users can be prepared.
-// Before v0.42, the cause of one user's loss can depend on another's grant. A leader of v0.42 may still have such a level.
+// Before v0.42, the cause of one user's loss can depend on another's grant. A node that is catching up may still have such a level.
 func (tx *txn) findPreparableOrganization() (*state.Organization, bool) {
 	source, ok := tx.state.Organization(tx.organizationID)
 	return source, ok && tx.state.Level() >= levels.V0_42

@@ -302,7 +302,7 @@ func TestPrepare_arrivalUsesThePartsInTheLedger(t *testing.T) {
 	}
 }
 
-// A leader of v0.42 asks for a preparation at any level, but its own nodes make none below 25, where the result could differ.
+// A node can be asked for a preparation while it still replays an older release's log. Below level 25, the result could differ.
 func TestPrepare_skipsMappingChangeBeforeV0_42(t *testing.T) {
 	for level, want := range map[uint64]bool{levels.V0_41: false, levels.V0_42: true} {
 		l := newLedgerAt(t, level)

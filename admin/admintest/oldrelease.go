@@ -17,6 +17,9 @@ type ReleaseLedger struct{ *fsmtest.Ledger }
 // Propose implements command.Proposer.
 func (l ReleaseLedger) Propose(ctx context.Context, c command.Command) (command.Result, error) {
 	level := l.FSM.View().Level()
+	if level <= levels.V0_42 {
+		reduceToV042(&c)
+	}
 	if level <= levels.V0_41 {
 		reduceToV041(&c)
 	}
@@ -31,6 +34,15 @@ func (l ReleaseLedger) Propose(ctx context.Context, c command.Command) (command.
 		}
 	}
 	return l.Ledger.Propose(ctx, c)
+}
+
+func reduceToV042(c *command.Command) {
+	switch p := c.Payload.(type) {
+	case *command.CreateOrganization:
+		p.DeriveEmails = false
+	case *command.ReportGoogleRun:
+		p.Leaving, p.Findings[directory.FoundUnverifiedDomain] = nil, directory.GoogleFindings{}
+	}
 }
 
 func reduceToV041(c *command.Command) {

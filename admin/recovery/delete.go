@@ -7,7 +7,6 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/telemetry"
@@ -48,7 +47,7 @@ func (s *Service) Delete(ctx context.Context, call api.Call, in api.Organization
 			s.Logger.Warn("failed to save a copy of the organization before deleting it",
 				"organization", call.Organization, "allow_no_copy", in.AllowNoCopy, "error", copyErr)
 			if !in.AllowNoCopy {
-				return s.cancelDeletion(detached, call, view, copyErr)
+				return s.cancelDeletion(detached, call, copyErr)
 			}
 			deletion = new(command.DeleteOrganization)
 		}
@@ -58,12 +57,10 @@ func (s *Service) Delete(ctx context.Context, call api.Call, in api.Organization
 }
 
 // cancelDeletion ends the freeze, so that the organization accepts deactivations and sign-ins again. It returns the error for the
-// caller. During an upgrade, the freeze can only expire.
-func (s *Service) cancelDeletion(ctx context.Context, call api.Call, view *state.View, cause error) error {
-	if view.Level() >= levels.V0_43 {
-		if _, err := s.Propose(ctx, call, &command.FreezeOrganization{End: true}); err != nil {
-			s.Logger.Warn("the organization rejects writes until its freeze expires", "organization", call.Organization, "error", err)
-		}
+// caller.
+func (s *Service) cancelDeletion(ctx context.Context, call api.Call, cause error) error {
+	if _, err := s.Propose(ctx, call, &command.FreezeOrganization{End: true}); err != nil {
+		s.Logger.Warn("the organization rejects writes until its freeze expires", "organization", call.Organization, "error", err)
 	}
 	return directory.Unavailable(api.BackupLocationRetry, nil,
 		"the organization was not deleted, because its copy could not be saved: %s; repair the backup location, or delete it anyway with --allow-no-copy (allow_no_copy in the API)", cause)

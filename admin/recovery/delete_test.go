@@ -329,23 +329,18 @@ func TestRecover_rejectsBackupOfTestCopy(t *testing.T) {
 }
 
 func TestDelete_failsIfTheCopyCannotBeSaved(t *testing.T) {
-	for _, level := range []uint64{levels.Previous, levels.Max} {
-		w := newWorldAtLevel(t, level)
-		var log strings.Builder
-		w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
-		err := w.Delete(t.Context(), asOperator, api.OrganizationDeletion{})
-		if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "--allow-no-copy") || w.organization() == nil {
-			t.Fatalf("at level %d, the deletion returned %v", level, err)
-		}
-		if !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
-			t.Errorf("unexpected log output: %q", log.String())
-		}
-		if level == levels.Previous {
-			w.Advance(time.Minute)
-		}
-		w.applyAsIdP(&command.DeleteUser{ID: "bob"}) // The organization is no longer frozen.
+	w := newWorld(t)
+	var log strings.Builder
+	w.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	w.Write = func(io.Writer, *state.View) error { return errors.New("no space left") }
+	err := w.Delete(t.Context(), asOperator, api.OrganizationDeletion{})
+	if directory.KindOf(err) != directory.KindUnavailable || !strings.Contains(err.Error(), "--allow-no-copy") || w.organization() == nil {
+		t.Fatalf("the deletion returned %v", err)
 	}
+	if !strings.Contains(log.String(), "organization=acme") || !strings.Contains(log.String(), "no space left") {
+		t.Errorf("unexpected log output: %q", log.String())
+	}
+	w.applyAsIdP(&command.DeleteUser{ID: "bob"}) // The organization is no longer frozen.
 }
 
 func TestDelete_savesACopyEvenIfItIsWaived(t *testing.T) {

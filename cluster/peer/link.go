@@ -25,9 +25,8 @@ import (
 	"domicile/internal/seal"
 )
 
-// The protocols that the listener serves. They are negotiated with ALPN.
+// The protocols that the listener serves besides ProtocolRaft. All are negotiated with ALPN.
 const (
-	ProtocolRaft  = "domicile-raft/26" // Raft RPCs; the number is the highest level that the release supports
 	ProtocolCall  = "domicile-call/1"  // calls between nodes; see frame.go
 	ProtocolWatch = "domicile-watch/1" // idle connection for crash detection; see cluster/crashwatch.go
 )
@@ -70,9 +69,6 @@ type Config struct {
 	// CheckBlocked, if set, is called for each incoming connection. It returns nil to accept the caller. Otherwise the
 	// caller is blocked, and receives the returned bytes as the response to its first call.
 	CheckBlocked func(from Address) []byte
-	// CheckRelease asks a peer for its release. It returns an error that wraps ErrOldRelease if the peer is too old. It is nil for
-	// a link that does not serve Raft.
-	CheckRelease func(context.Context, Address) error
 }
 
 // Link manages all of a node's connections to its peers. It has one listener and uses mutual TLS 1.3. Both ends verify
@@ -157,7 +153,7 @@ func (l *Link) acceptLoop() {
 // handleConn authenticates the caller and passes the connection to the handler for its protocol.
 func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	config := l.config.Credentials.ServerConfig()
-	config.NextProtos = []string{ProtocolRaft, protocolRaftUpToV0_42, ProtocolCall, ProtocolWatch}
+	config.NextProtos = slices.Concat(raftProtocols, []string{ProtocolCall, ProtocolWatch})
 	secure := tls.Server(conn, config)
 	from, err := l.serverHandshake(secure)
 	handshakeDone()
@@ -176,9 +172,9 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 	l.setCaller(conn, from.ID)
 	l.RecordAddress(from)
 	l.book.recordRemoteIP(from, conn.RemoteAddr())
-	switch secure.ConnectionState().NegotiatedProtocol {
-	case ProtocolRaft, protocolRaftUpToV0_42:
-		if l.checkRelease(context.Background(), secure, from) != nil {
+	switch protocol := secure.ConnectionState().NegotiatedProtocol; {
+	case slices.Contains(raftProtocols, protocol):
+		if l.checkRelease(secure, from) != nil {
 			_ = conn.Close()
 			return
 		}
@@ -187,10 +183,10 @@ func (l *Link) handleConn(conn net.Conn, handshakeDone func()) {
 		case <-l.stopped:
 			_ = conn.Close()
 		}
-	case ProtocolCall:
+	case protocol == ProtocolCall:
 		l.onCall(Conn{secure, from})
 		_ = conn.Close()
-	case ProtocolWatch:
+	case protocol == ProtocolWatch:
 		l.onWatch(Conn{secure, from})
 		_ = conn.Close()
 	default:
@@ -346,7 +342,7 @@ func (l *Link) dialAddress(ctx context.Context, protocol string, to Address, add
 	}
 	timeout, offered := peerAckTimeout, []string{protocol}
 	if protocol == ProtocolRaft {
-		timeout, offered = raftAckTimeout, append(offered, protocolRaftUpToV0_42)
+		timeout, offered = raftAckTimeout, raftProtocols
 	}
 	tracked, err := l.track(conn, timeout)
 	if err != nil {
@@ -545,7 +541,7 @@ func (s streamLayer) Dial(server raft.ServerAddress, timeout time.Duration) (net
 		if err != nil {
 			return nil, err
 		}
-		if err := s.checkRelease(ctx, conn, to); err != nil {
+		if err := s.checkRelease(conn, to); err != nil {
 			_ = conn.NetConn().Close()
 			return nil, err
 		}

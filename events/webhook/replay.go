@@ -6,8 +6,6 @@ import (
 	"domicile/events"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
-	"domicile/fsm/state"
 	"domicile/internal/api"
 )
 
@@ -21,18 +19,7 @@ type replay struct {
 // KindNotFound if the webhook or the delivery does not exist, KindGone if the events after in.After have expired, and KindConflict if
 // the webhook's state does not allow the request.
 func (s *Service) Replay(ctx context.Context, call api.Call, in api.WebhookReplay) (api.Webhook, error) {
-	view, err := s.Viewer.View(ctx, state.Confirmed())
-	if err != nil {
-		return api.Webhook{}, err
-	}
-	return s.modify(ctx, call, func(w *directory.Webhook) (replay, error) {
-		r, err := s.planReplay(ctx, w, in)
-		if view.Level() < levels.V0_43 {
-			// Replays must work during an upgrade. Without the ledger's check, a late skip can repeat events, but drops no other.
-			r.WebhookReplay = command.WebhookReplay{}
-		}
-		return r, err
-	})
+	return s.modify(ctx, call, func(w *directory.Webhook) (replay, error) { return s.planReplay(ctx, w, in) })
 }
 
 func (s *Service) planReplay(ctx context.Context, w *directory.Webhook, in api.WebhookReplay) (replay, error) {

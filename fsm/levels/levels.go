@@ -19,7 +19,7 @@ const (
 
 const (
 	// Previous is the level of the previous release. A node serves no requests below it, and refuses peers that do not support it.
-	Previous = V0_42
+	Previous = V0_43
 	// Max is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
 	Max = V0_43
 )

@@ -48,34 +48,9 @@ func policyFor(name string) string {
 	return pagePolicy
 }
 
-// movedPages maps the sources of pages that a release had to their successors, for bookmarks and for copied alert rules and units.
-var movedPages = map[string]string{
-	"backup.md":              "operate/backup.md",
-	"divergence.md":          "operate/divergence.md",
-	"events.md":              "apps/events.md",
-	"mirror.md":              "apps/mirror.md",
-	"monitoring.md":          "operate/monitoring.md",
-	"move.md":                "operate/move.md",
-	"operations.md":          "operate/README.md",
-	"reference/console.md":   "customers/console.md",
-	"reference/providers.md": "customers/idp/README.md",
-}
-
-// findSuccessor returns the source of the page that has replaced a page, or "". The name may be the page's path or its source.
-func findSuccessor(name string) string {
-	name = strings.TrimPrefix(path.Clean(name), docsDirectory+"/")
-	if base, isPath := strings.CutSuffix(name, ".html"); isPath {
-		name = base + ".md"
-	}
-	if successor, ok := movedPages[name]; ok {
-		return path.Join(docsDirectory, successor)
-	}
-	return ""
-}
-
-// redirect sends the browser to a page that was named by its source, to the index of a directory, or to a page's successor.
+// redirect sends the browser to a page that was named by its source, or to the index of a directory.
 func (s *Site) redirect(w http.ResponseWriter, name string) error {
-	for _, source := range []string{path.Join(s.root, name), path.Join(s.root, name, indexSource), path.Clean(name), findSuccessor(name)} {
+	for _, source := range []string{path.Join(s.root, name), path.Join(s.root, name, indexSource), path.Clean(name)} {
 		if target, ok := s.pathOf(source); ok && s.contents().pages[target] != nil {
 			w.Header().Set("Location", "./"+relativeURL(name, target))
 			w.WriteHeader(http.StatusFound)

@@ -101,22 +101,6 @@ func TestServe_redirectsSourcesAndDirectories(t *testing.T) {
 	}
 }
 
-func TestServe_redirectsMovedPages(t *testing.T) {
-	site := NewManual(fstest.MapFS{"docs/README.md": {}, "docs/operate/backup.md": {}})
-	for name, want := range map[string]string{
-		"backup.md": "./operate/backup.html", "backup.html": "./operate/backup.html", docsDirectory + "/backup.md": "./../operate/backup.html",
-	} {
-		if response, err := get(site, name, ui.Domicile); err != nil || response.Header().Get("Location") != want {
-			t.Errorf("%s leads to %q, want %q: %v", name, response.Header().Get("Location"), want, err)
-		}
-	}
-	for _, successor := range movedPages {
-		if _, err := os.Stat(filepath.Join("../../docs", successor)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 func TestServe_allowsScriptsOnlyForSearch(t *testing.T) {
 	for name, want := range map[string]bool{"": false, "icon.svg": false, searchPath: true} {
 		response, _ := get(NewManual(sample), name, ui.Domicile)

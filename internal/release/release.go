@@ -8,7 +8,7 @@ import (
 )
 
 // number is the version of the current release. Between releases, it is the next version with the suffix -dev.
-const number = "v0.43"
+const number = "v0.44-dev"
 
 // commit is the Git commit of the build. The Makefile sets it with a linker flag, so that it is available even if the
 // go command's VCS stamping is off.

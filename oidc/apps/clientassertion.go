@@ -16,7 +16,6 @@ import (
 	"domicile/authserver"
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -123,7 +122,7 @@ func (s *Service) checkClientKey(ctx context.Context, view *state.View, c client
 	if err := s.verifyClientAssertion(ctx, view, c); err != nil {
 		return isRequired, err
 	}
-	return isRequired, s.consumeClientAssertion(ctx, view, c)
+	return isRequired, s.consumeClientAssertion(ctx, c)
 }
 
 var errClientAssertionMissing = newClientAssertionError("be sent, because the client's metadata document requires private_key_jwt")
@@ -150,10 +149,7 @@ func (s *Service) verifyClientAssertion(ctx context.Context, view *state.View, c
 	return newClientAssertionError("be signed with a key that the client's metadata document names")
 }
 
-func (s *Service) consumeClientAssertion(ctx context.Context, view *state.View, c client) error {
-	if view.Level() < levels.V0_43 {
-		return nil // Until the upgrade is complete, every client may also omit the assertion.
-	}
+func (s *Service) consumeClientAssertion(ctx context.Context, c client) error {
 	_, err := s.proposeAsApplication(ctx, c, new(directory.Session), &command.UseClientAssertion{
 		Hash:    sha256.Sum256([]byte("client assertion " + c.URL + " " + c.assertion.ID)),
 		Expires: directory.Time(c.assertion.expires().UnixMicro()),

@@ -12,7 +12,6 @@ import (
 
 	"domicile/authserver"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/text"
 )
@@ -112,8 +111,6 @@ func (s *Service) loadDocument(ctx context.Context, view *state.View, c client, 
 		return nil, newDocumentError(authserver.CodeUnavailable, c, err)
 	case err != nil:
 		return nil, newDocumentError(authserver.CodeInvalidClient, c, err)
-	case document.needsKey() && view.Level() < levels.V0_43: // Nodes of the previous release would ask for no assertion.
-		return nil, newDocumentError(authserver.CodeUnavailable, c, errors.New("private_key_jwt needs the region's upgrade to finish"))
 	}
 	return document, nil
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // This file applies the decisions that outlive a user or a connection: the answer "different person", an erasure, and a block.
@@ -25,9 +24,6 @@ func (m *matcher) isAnswered(cause directory.HoldCause, candidates []*directory.
 
 // isErasedAccount reports whether the account was linked to an erased user, or has the ID that SCIM sent for one.
 func (m *matcher) isErasedAccount() bool {
-	if m.view.Level() < levels.V0_43 {
-		return false // The ledger could not store the question.
-	}
 	org := m.o.Record().ID
 	wasLinked := func(subject string) bool { return m.view.WasAccountErased(org, m.connection.Issuer, subject) }
 	wasProvisioned := func(id string) bool { return IsUniqueID(id) && m.view.WasProviderIDErased(org, id) }

@@ -3,7 +3,6 @@ package match
 import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // TakesNamesFromSignIns reports whether sign-ins keep a user's names current. They do not if the user is kept for the holder of an
@@ -35,7 +34,7 @@ func (m *matcher) followNames(next *command.UserFields, user *directory.User, pr
 // namesToRecord returns the names that the user's document keeps. The account's display name is kept even beside a typed one, because
 // its change is the only sign that given and family names outside the ID token may have changed.
 func (m *matcher) namesToRecord() directory.Names {
-	if m.isOwnersAnswer || m.view.Level() < levels.V0_43 {
+	if m.isOwnersAnswer {
 		return directory.Names{} // A later sign-in then finds the names new.
 	}
 	return directory.Names{

@@ -4,15 +4,11 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 )
 
 // reportLeaving makes the ledger limit the agents of the users whose removal waits. Only a complete run can tell that a removal no
 // longer waits.
 func (r *run) reportLeaving(p *plan, isComplete bool) {
-	if r.view.Level() < levels.V0_43 {
-		return
-	}
 	leaving := slices.Clone(p.leaving)
 	if !isComplete {
 		leaving = append(leaving, r.report.Leaving...)

@@ -5,16 +5,12 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/oidc/match"
 )
 
 // findUnverifiedDomains reports the domains of provisioned accounts that the organization lacks, because their users cannot sign in.
 func (p *planner) findUnverifiedDomains() {
-	if p.view.Level() < levels.V0_43 {
-		return
-	}
 	domains := make(map[string]bool)
 	for id, isProvided := range p.provided {
 		account, user := p.accounts[id], p.users[id]

@@ -12,10 +12,7 @@ import (
 
 // withoutDerivedEmails measures with derived addresses off. The overview then costs more, because it checks whether to offer them.
 func withoutDerivedEmails(ctx context.Context, p *benchmarkTarget, measure func() error) error {
-	switch err := p.setDerivedEmails(ctx, false); {
-	case errors.Is(err, errNoSuchFeature):
-		return measure()
-	case err != nil:
+	if err := p.setDerivedEmails(ctx, false); err != nil {
 		return err
 	}
 	return errors.Join(measure(), p.setDerivedEmails(ctx, true))

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
@@ -28,23 +27,6 @@ var everybodySteps = []isolationStep{
 
 // linkedOfEleven is how many of eleven users have signed in before a reset of the links: 60,000 of 110,000.
 const linkedOfEleven = 6
-
-// errNoSuchFeature makes the benchmark skip a step for an older release.
-var errNoSuchFeature = errors.New("the release lacks the feature")
-
-// requireOperation returns errNoSuchFeature unless the API has a path with the given ending.
-func (p *benchmarkTarget) requireOperation(ctx context.Context, suffix string) error {
-	var description struct{ Paths map[string]json.RawMessage }
-	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodGet, "/openapi.json", nil, &description); err != nil {
-		return err
-	}
-	for path := range description.Paths {
-		if strings.HasSuffix(path, suffix) {
-			return nil
-		}
-	}
-	return errNoSuchFeature
-}
 
 // forEachUser calls do concurrently for the numbers below count.
 func forEachUser(count int, do func(n int) error) error {
@@ -96,9 +78,6 @@ func (b *isolationBench) resetLinks(ctx context.Context) error {
 
 // setDerivedEmails changes the setting, which is on for a new organization and off after an upgrade.
 func (p *benchmarkTarget) setDerivedEmails(ctx context.Context, on bool) error {
-	if err := p.requireOperation(ctx, "/derived-emails"); err != nil {
-		return err
-	}
 	return p.callOrganization(ctx, http.MethodPatch, "", map[string]any{"derive_emails": on}, nil)
 }
 
@@ -117,9 +96,6 @@ func (b *isolationBench) removePrimaryAddresses(ctx context.Context) error {
 // restoreExpiringGrants gives some users restored access that is about to expire. Restored access normally lasts for 30 days, but never
 // longer than the assignment that was lost. The ledger ends a fixed number of grants in each entry, so more users only take longer.
 func (b *isolationBench) restoreExpiringGrants(ctx context.Context) error {
-	if err := b.requireOperation(ctx, "/restore/extend"); err != nil {
-		return err
-	}
 	var team struct{ ID string }
 	if err := b.callOrganization(ctx, http.MethodPost, "/teams", map[string]any{"name": "Temporary"}, &team); err != nil {
 		return err

@@ -65,10 +65,6 @@ func runIsolationSteps(
 	}
 	for _, step := range steps {
 		got, err := b.measure(ctx, step)
-		if errors.Is(err, errNoSuchFeature) {
-			fmt.Fprintf(os.Stderr, "%s%s: %v\n", isolationPrefix, step.name, err)
-			continue
-		}
 		if err != nil {
 			return results, fmt.Errorf("%s: %w", step.name, err)
 		}

@@ -150,7 +150,7 @@ func usage() {
 	fmt.Fprint(flag.CommandLine.Output(),
 		`bench measures a region of three nodes against gin, raft and etcd, and compares each result with its goal.
 
-To compare v0.42 or a later release with this tree, build its commit, which RELEASES names:
+To compare the last release with this tree, build its commit, which RELEASES names:
 
   git worktree add /tmp/old COMMIT && make -C /tmp/old build
   make bench ARGS="-beside /tmp/old/bin/domicile"

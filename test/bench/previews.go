@@ -18,13 +18,12 @@ import (
 // previewRow is a request that concerns few users of the large directory.
 type previewRow struct {
 	name string
-	goal goal // for the nodes' CPU time, relative to v0.42
 	run  func(p *benchmarkTarget, ctx context.Context, round int) error
 }
 
 var previewRows = []previewRow{
-	{"preview: change a mapping that affects 60 users", goal{max: 0.05}, (*benchmarkTarget).changeSmallMapping},
-	{"preview: require SSO", goal{max: 0.2}, (*benchmarkTarget).previewRequiringSSO},
+	{"preview: change a mapping that affects 60 users", (*benchmarkTarget).changeSmallMapping},
+	{"preview: require SSO", (*benchmarkTarget).previewRequiringSSO},
 }
 
 const (
@@ -51,7 +50,6 @@ func measurePreviews(ctx context.Context, w io.Writer, s settings, dir string) e
 		return err
 	}
 	fmt.Fprintf(w, "\nCPU time of all nodes with %d users and %d groups, medians of %d rounds\n", s.large, s.large/usersPerGroup, s.rounds)
-	goals := make(map[string]goal)
 	for _, row := range slices.DeleteFunc(slices.Clone(previewRows), func(row previewRow) bool { return !s.isSelected(row.name) }) {
 		for round := range s.rounds {
 			if err := all.orderForRound(round).forEach(func(p *benchmarkTarget) error { return row.measure(ctx, p, round) }); err != nil {
@@ -61,11 +59,10 @@ func measurePreviews(ctx context.Context, w io.Writer, s settings, dir string) e
 		for _, p := range all {
 			fmt.Fprintf(w, "%s%s: %.1f ms\n", p.label, row.name, medianOf(p.costsOf(row.name)))
 		}
-		goals[row.name] = row.goal
 	}
 	if len(all) > 1 {
-		fmt.Fprintf(w, "\nCPU time of %s relative to %s; the goals are for v0.42 and 110,000 users\n", all[0].Binary, all[1].Binary)
-		all.printCostRatios(w, func(row string) goal { return goals[row] })
+		fmt.Fprintf(w, "\nCPU time of %s relative to %s\n", all[0].Binary, all[1].Binary)
+		all.printCostRatios(w, func(string) goal { return comparisonGoal })
 	}
 	return nil
 }

@@ -46,8 +46,8 @@
 //   - After the upgrade, an older release of the same level still runs, and a release of a lower level rejects the
 //     data.
 //
-// A separate plan rolls a region with a backup location back to the last release, before and after the level has risen, and
-// upgrades it again (rollback.go). The region serves after every step, and a restore of "latest" has exactly the second history.
+// A separate plan rolls a region with a backup location back to the last release, before and after the last node is upgraded,
+// and upgrades it again (rollback.go). The region serves after every step, and a restore of "latest" has exactly the second history.
 //
 // All writers and half of the readers choose their node as a load balancer would, by checking /readyz. The other
 // readers keep using one node even if it fails.

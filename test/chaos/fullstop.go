@@ -133,12 +133,8 @@ func (u *upgradeTest) startOldNode(tn *testNode) func(context.Context) error {
 
 // refusal returns what the current release says about a peer of the old one, after the peer's name.
 func (u *upgradeTest) refusal() string {
-	version := u.from.version
-	if version == "v0.2" {
-		version += " or earlier" // It reports no version.
-	}
-	return fmt.Sprintf(" runs %s, but only %s can run beside this release. Stop all nodes of the older release, upgrade them, and start them",
-		version, u.previous.version)
+	return fmt.Sprintf(" runs another release, but only %s can run beside this release. Stop all nodes of the older release, upgrade them, and start them",
+		u.previous.version)
 }
 
 // stayOutTime is how long a refused node is watched. It is enough for many elections.

@@ -71,13 +71,13 @@ func (r *rollbackTest) steps() []upgradeStep {
 	return []upgradeStep{
 		{"the old release backs up to a directory", inOrder(write, r.awaitFile("*.backup"))},
 		{"two nodes are upgraded, and one of them leads", upgradeTwo},
-		{"both are rolled back before the level has risen", inOrder(r.restart(r.old, first, second), r.transferLeadership(first), write)},
+		{"both are rolled back before the last node is upgraded", inOrder(r.restart(r.old, first, second), r.transferLeadership(first), write)},
 		{"both are upgraded again, and the old command line takes a backup", inOrder(upgradeTwo, r.backUpAndRemember)},
 		// This history gets more changes than the second one ever does, so that a restore cannot choose by seq.
-		{"the level rises, and the first history reaches the backup location", inOrder(upgradeLast, r.write(200), awaitMaxLoss, r.awaitFile("log/*"))},
+		{"the last node is upgraded, and the first history reaches the backup location", inOrder(upgradeLast, r.write(200), awaitMaxLoss, r.awaitFile("log/*"))},
 		{"the old release restores the backup from before the upgrade", inOrder(r.restoreWithOldRelease, r.region.EndQuietMode, write, atOldLevel)},
 		{"two nodes are upgraded in the second history", upgradeTwo},
-		{"the level rises again", inOrder(upgradeLast, write)},
+		{"the last node is upgraded again", inOrder(upgradeLast, write)},
 		{"the region serves after a crash of all nodes", inOrder(r.crashAllNodes, write)},
 		{"all disks are lost, and the latest state is that of the second history", inOrder(awaitMaxLoss, r.restoreLatest)},
 		{"the restored region leaves quiet mode, and accepts writes", inOrder(r.region.EndQuietMode, write)},

@@ -24,7 +24,7 @@ const (
 	volumes  = "/api/v1/persistentvolumes"
 	allPods  = "us-0 us-1 us-2"
 
-	// undecided leaves a release with neither a backup location nor a refusal, like one that v0.42 has installed.
+	// undecided leaves a release with neither a backup location nor a refusal, like one that was first installed before v0.43.
 	undecided = " --set config.allow_no_backup=null"
 )
 

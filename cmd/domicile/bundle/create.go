@@ -53,7 +53,7 @@ func (d *Dir) initialize(s Settings, nodes []Node) error {
 			return err
 		}
 		before = d.Nodes
-		// The same command line gave settings without this key in v0.42, and repeating it must change nothing.
+		// A directory from before v0.43 lacks this key, and repeating the command line that created it must change nothing.
 		if old := d.files[settingsFile]; bytes.Equal(old, bytes.Replace(changes[settingsFile], []byte(noBackupSetting+"\n"), nil, 1)) {
 			changes[settingsFile] = old
 		}

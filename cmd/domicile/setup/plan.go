@@ -25,7 +25,7 @@ var examples = []string{
 	"49b716e70880b89a", // v0.19
 	"04826f59d4d59ac1", // v0.41
 	"e04a33f6dab55184", // v0.42
-	"a243c7f4868180e7", // current
+	"a243c7f4868180e7", // v0.43, and current
 }
 
 func hashExample(content []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(content)) }

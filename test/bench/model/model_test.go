@@ -64,7 +64,7 @@ func TestSizes_areSkewed(t *testing.T) {
 }
 
 func TestAdvance_buildsAYearOfHistory(t *testing.T) {
-	for _, level := range []uint64{levels.V0_42, levels.Max} {
+	for _, level := range slices.Compact([]uint64{levels.Previous, levels.Max}) {
 		view := build(t, smallShape(), level)
 		if err := view.Check(); err != nil || view.Level() != level || !view.Timestamp().UTC().Equal(testStart) {
 			t.Fatalf("level %d: the ledger has level %d and time %s: %v", level, view.Level(), view.Timestamp().UTC(), err)
@@ -116,7 +116,7 @@ func TestBackfill_leavesTheLogsThatCommandsLeave(t *testing.T) {
 func TestLogsOnly_leavesNoSessionsOrDocuments(t *testing.T) {
 	shape := smallShape()
 	shape.LogsOnly, shape.Disconnected = true, true
-	for _, level := range []uint64{levels.V0_42, levels.Max} {
+	for _, level := range slices.Compact([]uint64{levels.Previous, levels.Max}) {
 		view := build(t, shape, level)
 		if got := Count(view); got.Sessions != 0 || got.SignIns < 2500 || got.SyncEntries == 0 {
 			t.Errorf("level %d: the ledger has %+v", level, got)

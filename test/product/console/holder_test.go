@@ -293,7 +293,7 @@ func TestUpgrade_givesKeysOfEarlierLeaversThirtyDays(t *testing.T) {
 		link = regiontest.LinkPath(t, h.asAnn("/setup-links", `{"steps":["domains"]}`))
 		invited = h.withKey(h.key, http.StatusCreated, "POST", "/users", `{"email":"ann@home.example","role":"owner"}`)
 		h.send(leave)
-		h.wantKey(h.key, http.StatusOK) // Nodes of v0.42 would accept it too.
+		h.wantKey(h.key, http.StatusOK) // Before the upgrade, a key outlasts its holder.
 		h.Env.Ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_43})
 		return h, link, invited
 	}

@@ -133,7 +133,7 @@ func TestProfile_keepsTheNameInAnInvitation(t *testing.T) {
 	})
 }
 
-func TestProfile_waitsForTheUpgrade(t *testing.T) {
+func TestProfile_afterTheUpgrade(t *testing.T) {
 	t.Parallel()
 	env := regiontest.NewEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_42), false)
 	tn, admin := env.AddTenant("acme", "acme.example"), &regiontest.AdminEnv{Env: env}
@@ -141,20 +141,18 @@ func TestProfile_waitsForTheUpgrade(t *testing.T) {
 	const ned = "ned@acme.example"
 	admin.MustDo(http.StatusCreated, regiontest.AdminRequest{Method: "POST", Path: path + "/users", Body: toJSON(object{"email": ned})})
 	tn.AddIdPUser("ned", ned, nil)
-	for i, wantName := range []string{ned, "Name of ned"} {
-		b := env.NewBrowser()
-		env.SignIn(b, ned)
-		if _, session := env.FetchSession(b); session["user"] == nil || session["user"].(object)["displayName"] != wantName {
-			t.Errorf("got the session %v, want the name %q", session, wantName)
-		}
-		created := admin.MustDo(http.StatusCreated, regiontest.AdminRequest{
-			Method: "POST", Path: regiontest.OrganizationsPath, Body: fmt.Sprintf(`{"slug":"new-%d","name":"New"}`, i),
-		})
-		if isUpgraded := i > 0; created["derive_emails"] != isUpgraded {
-			t.Errorf("upgraded: %t, but a new organization has derive_emails %v", isUpgraded, created["derive_emails"])
-		} else if !isUpgraded {
-			env.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
-		}
+	env.Ledger.MustApply("", &command.RaiseLevel{Level: levels.Max})
+
+	b := env.NewBrowser()
+	env.SignIn(b, ned)
+	if _, session := env.FetchSession(b); session["user"] == nil || session["user"].(object)["displayName"] != "Name of ned" {
+		t.Errorf("the user who was invited before the upgrade has the session %v", session)
+	}
+	created := admin.MustDo(http.StatusCreated, regiontest.AdminRequest{
+		Method: "POST", Path: regiontest.OrganizationsPath, Body: `{"slug":"new","name":"New"}`,
+	})
+	if created["derive_emails"] != true {
+		t.Errorf("a new organization has derive_emails %v", created["derive_emails"])
 	}
 	if tn.StoredOrganization().DeriveEmails {
 		t.Error("the upgrade has turned on derived addresses")

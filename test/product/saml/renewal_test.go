@@ -344,8 +344,7 @@ func TestOperator_seesAnExpiringCertificate(t *testing.T) {
 	wantOnRegionPage(c, filtered, "No organizations found")
 }
 
-// A node of v0.42 would ignore the form's source, and save the text area with the current certificates.
-func TestRenewal_formUsesNoActionOfV042(t *testing.T) {
+func TestRenewal_formHasOneActionForAllSources(t *testing.T) {
 	t.Parallel()
 	c := newUnconnectedSAMLConsole(t)
 	c.Connect("")

@@ -164,7 +164,7 @@ func TestScheduler_runsJobsOnceViewsAreServedAndWhenTheLevelRises(t *testing.T) 
 			return nil
 		}, nil}}
 		go c.Run(t.Context())
-		for want, level := range []uint64{0, levels.Previous, levels.Max} {
+		for want, level := range []uint64{0, levels.Previous, levels.Previous + 1} {
 			viewer.level.Store(level)
 			if time.Sleep(time.Hour); runs.Load() != int64(want) {
 				t.Errorf("at level %d, the job has run %d times, want %d", level, runs.Load(), want)
