@@ -119,13 +119,13 @@ func (v *View) CheckOrganization(o *Organization, depth CheckDepth) error {
 	return c.err
 }
 
-func (t *table[P]) writeArchive(f frameWriter, st store, id directory.OrganizationID) {
+func (t *tablePart[P]) writeArchive(f frameWriter, st store, id directory.OrganizationID) {
 	t.writeFrames(f, t.organizationRecords(st, id))
 }
 
 // hasConflict reports whether any of the organization's records in st conflicts with a record of another organization.
 // Records conflict if they have the same hash or the same key in a region-wide index.
-func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) bool {
+func (t *tablePart[P]) hasConflict(s *State, st store, id directory.OrganizationID) bool {
 	if !t.hasRegionWideIndex() {
 		return false
 	}
@@ -146,7 +146,7 @@ func (t *table[P]) hasConflict(s *State, st store, id directory.OrganizationID) 
 
 // addArrivingRecords adds an organization's records to the region's tables and region-wide indexes. It ignores any
 // other records in the archive.
-func (t *table[P]) addArrivingRecords(s *State, from store, id directory.OrganizationID) {
+func (t *tablePart[P]) addArrivingRecords(s *State, from store, id directory.OrganizationID) {
 	if o, isOrganization := from.(*Organization); isOrganization {
 		t.addToRegionWideIndexes(o)
 		return

@@ -38,7 +38,7 @@ func (v *View) CheckToDepth(depth CheckDepth) error {
 	for t := range tablesIn(slices.Concat(regionParts, lastParts)) {
 		t.check(&c, v, v)
 	}
-	Sessions.checkRegionWide(&c, v)
+	Sessions.part.checkRegionWide(&c, v)
 	for t := range tablesIn(slices.Concat(regionParts, organizationParts, lastParts)) {
 		t.checkRegionWide(&c, v)
 	}
@@ -105,7 +105,7 @@ func (c *checker) checkOrganization(v *View, o *Organization) {
 	c.checkUsers(o)
 	c.checkGroups(o)
 	c.checkMembers(o)
-	Sessions.check(c, v, o)
+	Sessions.part.check(c, v, o)
 	for t := range tablesIn(organizationParts) {
 		t.check(c, v, o)
 	}

@@ -10,10 +10,10 @@ import (
 	"domicile/fsm/wire"
 )
 
-func (t *table[P]) canDelete() bool     { return t.organization != nil || t.onDelete != nil }
-func (p customPart[P]) canDelete() bool { return p.onDelete != nil }
-func (t *table[P]) canArchive() bool    { return t.organization != nil }
-func (t *table[P]) holdsHashes() bool   { return t.hashes != nil }
+func (t *tablePart[P]) canDelete() bool   { return t.organization != nil || t.onDelete != nil }
+func (p customPart[P]) canDelete() bool   { return p.onDelete != nil }
+func (t *tablePart[P]) canArchive() bool  { return t.organization != nil }
+func (t *tablePart[P]) holdsHashes() bool { return t.hashes != nil }
 
 func TestSnapshotParts_declareLifeCycle(t *testing.T) {
 	for _, p := range allParts {

@@ -2,7 +2,7 @@ package state
 
 import "testing"
 
-func (t *table[P]) declaresErasure() bool     { return (t.onErase != nil) != (t.nothingToErase != "") }
+func (t *tablePart[P]) declaresErasure() bool { return (t.onErase != nil) != (t.nothingToErase != "") }
 func (t customTable) declaresErasure() bool   { return t.onErase != nil }
 func (p customPart[P]) declaresErasure() bool { return p.onErase != nil }
 

@@ -15,7 +15,6 @@ type nameEntry struct {
 }
 
 // newNameIndex returns an empty name index. Entries with the same name are in descending order of their primary keys.
-// It is not a method, because every package that uses a table would then compile the B-tree.
 func newNameIndex[P any](t *table[P]) tree.Of[nameEntry] {
 	return tree.New(func(a, b nameEntry) bool {
 		if a.name != b.name {
@@ -26,7 +25,7 @@ func newNameIndex[P any](t *table[P]) tree.Of[nameEntry] {
 }
 
 // nameEntries returns the entries of a record in the table's name index.
-func (t *table[P]) nameEntries(record P) (entries []nameEntry) {
+func (t *table[P]) nameEntries[_ tree.OnDemand](record P) (entries []nameEntry) {
 	if t.names == nil {
 		return nil
 	}
@@ -39,13 +38,13 @@ func (t *table[P]) nameEntries(record P) (entries []nameEntry) {
 }
 
 // allByName iterates over the records that have the given name, in descending order of their primary keys.
-func (t *table[P]) allByName(st store, name string) iter.Seq[P] {
+func (t *table[P]) allByName[_ tree.OnDemand](st store, name string) iter.Seq[P] {
 	return tree.MapWhile(tree.From(t.readOnlySet(st.ownRecordSets()).names, nameEntry{name: name}),
 		func(entry nameEntry) (P, bool) { return entry.record.(P), entry.name == name })
 }
 
 // checkNameIndex compares the name index with a scan of the records in st.
-func (t *table[P]) checkNameIndex(c *checker, st store) {
+func (t *table[P]) checkNameIndex[_ tree.OnDemand](c *checker, st store) {
 	if t.names == nil {
 		return
 	}

@@ -141,8 +141,9 @@ var (
 		},
 		newRegionPositionPart(frameEventsSwept, func(t *tables) *directory.EventPosition { return &t.eventsSwept }),
 		newRegionPositionPart(frameRegionSessionsDropped, func(t *tables) *directory.EventPosition { return &t.sessionsDroppedUpTo }),
-		knownNodes, Providers, signingKeys, Applications, Roles, Keys, Webhooks, erasedUsers, tombstones, Moves, Freezes, APIs,
-		timeCorrectionsPart, futureUsers, signInBacklogs,
+		knownNodes.part, Providers.part, signingKeys.part, Applications.part, Roles.part, Keys.part, Webhooks.part,
+		erasedUsers.part, tombstones.part, Moves.part, Freezes.part, APIs.part,
+		timeCorrectionsPart, futureUsers.part, signInBacklogs.part,
 	}
 
 	organizationParts = []snapshotPart{
@@ -164,7 +165,7 @@ var (
 			onErase:   noopErasure("A user is always deleted before being erased."),
 			lifeCycle: lifeCycle{moved, copied, restored, deleted},
 		},
-		movedTeams, // Reading a group needs this table.
+		movedTeams.part, // Reading a group needs this table.
 		customPart[*Organization]{
 			frame: frameGroup,
 			write: func(f frameWriter, o *Organization) {
@@ -176,7 +177,8 @@ var (
 			onErase:   noopErasure("This part refers to members only by number, and deleting a user removes the user's memberships."),
 			lifeCycle: lifeCycle{moved, copied, restored, deleted},
 		},
-		SCIMClients, Tokens, schemas, connections, Links, credentials, StagedChanges, DeletedUsers,
+		SCIMClients.part, Tokens.part, schemas.part, connections.part, Links.part, credentials.part,
+		StagedChanges.part, DeletedUsers.part,
 		customPart[*Organization]{
 			frame:     frameSyncRow,
 			write:     writeSyncRows,
@@ -184,7 +186,7 @@ var (
 			onErase:   eraseFromSyncLog,
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
-		ConnectionRequests, connectionFacts, Domains,
+		ConnectionRequests.part, connectionFacts.part, Domains.part,
 		customPart[*Organization]{
 			frame:     frameAuditRow,
 			write:     func(f frameWriter, o *Organization) { o.audit.writeLocalRows(f, frameAuditRow) },
@@ -224,12 +226,12 @@ var (
 			lifeCycle: lifeCycle{notMoved, notCopied, notRestored, deleted},
 		},
 		customTable{
-			formerGroups,
+			formerGroups.part,
 			func(l *loader, r *wire.Reader) { l.current.putFormerGroup(wire.Read(r, record.FormerGroup)) },
 			noopErasure("This part contains only group names."),
 		},
-		teams, groupIDChanges,
-		customTable{grants, func(l *loader, r *wire.Reader) { l.state.PutGrant(l.current, wire.Read(r, record.Grant)) },
+		teams.part, groupIDChanges.part,
+		customTable{grants.part, func(l *loader, r *wire.Reader) { l.state.PutGrant(l.current, wire.Read(r, record.Grant)) },
 			func(e *erasure) { e.state.EraseGrants(e.organization, e.user.Number) }},
 		customPart[*Organization]{
 			frame: frameAccess,
@@ -247,7 +249,7 @@ var (
 			onErase:   noopErasure("This part contains organization settings, and refers to users only by ID."),
 			lifeCycle: lifeCycle{moved, copied, restored, deleted},
 		},
-		Invitations, Imports, SCIMPaths,
+		Invitations.part, Imports.part, SCIMPaths.part,
 		customPart[*Organization]{
 			frame: frameLoss,
 			write: func(f frameWriter, o *Organization) {
@@ -270,14 +272,15 @@ var (
 			onErase:   noopErasure("This part refers to users only by number."),
 			lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
 		},
-		phones, references, Brands, formerNames, MachineClients, dailyActivity, activityStart, groupConfirmations, RetiredLinks,
-		testCopyMarks, RetiredCredentials, syncContacts, GoogleSyncs, GoogleAccounts,
-		blocks, absences, holds, RefusedAccounts, identityFacts, googleBindings,
-		blockedPersons, declinedAccounts, twins,
-		lastSignIns, signInCoverage,
-		replacements, claimBlocks,
-		breakGlassMarks,
-		restoredTerms, lostGrants,
+		phones.part, references.part, Brands.part, formerNames.part, MachineClients.part,
+		dailyActivity.part, activityStart.part, groupConfirmations.part, RetiredLinks.part,
+		testCopyMarks.part, RetiredCredentials.part, syncContacts.part, GoogleSyncs.part, GoogleAccounts.part,
+		blocks.part, absences.part, holds.part, RefusedAccounts.part, identityFacts.part, googleBindings.part,
+		blockedPersons.part, declinedAccounts.part, twins.part,
+		lastSignIns.part, signInCoverage.part,
+		replacements.part, claimBlocks.part,
+		breakGlassMarks.part,
+		restoredTerms.part, lostGrants.part,
 	}
 
 	lastParts = []snapshotPart{
@@ -310,7 +313,7 @@ var (
 			lifeCycle: Sessions.lifeCycle,
 			onDelete:  (*State).clearSessions,
 		},
-		Attempts, messages, transactions, ArchiveParts,
+		Attempts.part, messages.part, transactions.part, ArchiveParts.part,
 		customPart[*View]{
 			frame: frameRemembered,
 			write: func(f frameWriter, v *View) {

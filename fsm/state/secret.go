@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 )
 
 var (
@@ -17,7 +18,7 @@ func tablesWithSecrets(parts []snapshotPart) []anyTable {
 	return slices.DeleteFunc(slices.Collect(tablesIn(parts)), func(t anyTable) bool { return !t.hasSecrets() })
 }
 
-func (t *table[P]) hasSecrets() bool { return t.secrets != nil }
+func (t *tablePart[P]) hasSecrets() bool { return t.secrets != nil }
 
 // Secrets returns the sealed secrets of the given organization. An empty ID selects the region's own secrets. The
 // caller must not modify the result.
@@ -61,7 +62,7 @@ func (t *tables) SecretKeyIDs() (ids []string) {
 	return ids
 }
 
-func (t *table[P]) appendSecretKeyIDs(ids []string, st store) []string {
+func (t *tablePart[P]) appendSecretKeyIDs(ids []string, st store) []string {
 	if t.Count(st) == 0 {
 		return ids
 	}
@@ -89,21 +90,21 @@ func (s *State) Reseal(owner directory.OrganizationID, replacements []directory.
 }
 
 // recordsWithSecrets iterates over the records of an organization or of the region.
-func (t *table[P]) recordsWithSecrets(st store, owner directory.OrganizationID) iter.Seq[P] {
+func (t *table[P]) recordsWithSecrets[_ tree.OnDemand](st store, owner directory.OrganizationID) iter.Seq[P] {
 	if t.organization == nil && owner == "" {
 		return t.all(st)
 	}
 	return t.organizationRecords(st, owner)
 }
 
-func (t *table[P]) listSecrets(st store, owner directory.OrganizationID) (all []directory.Secret) {
+func (t *tablePart[P]) listSecrets(st store, owner directory.OrganizationID) (all []directory.Secret) {
 	for record := range t.recordsWithSecrets(st, owner) {
 		all = append(all, t.secrets(record)...)
 	}
 	return all
 }
 
-func (t *table[P]) reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret) {
+func (t *tablePart[P]) reseal(st writableStore, owner directory.OrganizationID, replacements []directory.ResealedSecret) {
 	for _, record := range slices.Collect(t.recordsWithSecrets(st, owner)) {
 		next := t.clone(record)
 		for _, secret := range t.secrets(next) {

@@ -16,7 +16,7 @@ func TestSecrets_doNotScanWebhooksOfOtherOrganizations(t *testing.T) {
 	}
 	Webhooks.Put(s, &directory.Webhook{ID: "region", Secret: []byte("region")})
 	view := s.Publish()
-	counting, visits := *Webhooks, 0
+	counting, visits := &tablePart[*directory.Webhook]{new(*Webhooks)}, 0
 	counting.organization = func(w *directory.Webhook) directory.OrganizationID {
 		visits++
 		return w.Organization

@@ -53,6 +53,7 @@ type table[P any] struct {
 	clone     func(P) P
 	newSet    func() *recordSet[P] // a field rather than a method, so that importing packages do not recompile the B-tree
 	emptySet  *recordSet[P]        // used for reads in a store that has no records yet
+	part      anyTable             // the table as a part of a snapshot
 }
 
 // index is a secondary index of a table.
@@ -67,6 +68,15 @@ type index[P any] struct {
 func declareTable[T any](t table[*T]) *table[*T] {
 	t.newRecord = func() *T { return new(T) }
 	t.clone = func(record *T) *T { return new(*record) }
+	t.complete()
+	return &t
+}
+
+// complete fills in the fields that are derived from the declaration. Unlike declareTable, it is
+// compiled once for all record types, unless it is inlined.
+//
+//go:noinline
+func (t *table[P]) complete[_ tree.OnDemand]() {
 	if t.expiry != nil {
 		t.byExpiry = t.newExpiryIndex()
 		t.indexes = append(t.indexes, t.byExpiry)
@@ -74,12 +84,12 @@ func declareTable[T any](t table[*T]) *table[*T] {
 	for i, idx := range t.indexes {
 		idx.position = i
 	}
-	t.newSet = func() *recordSet[*T] { return newRecordSet(&t) }
+	t.newSet = func() *recordSet[P] { return newRecordSet(t) }
 	t.emptySet = t.newSet()
-	return &t
+	t.part = &tablePart[P]{t}
 }
 
-func (t *table[P]) newExpiryIndex() *index[P] {
+func (t *table[P]) newExpiryIndex[_ tree.OnDemand]() *index[P] {
 	expiry := t.expiry
 	tieBreak := t.tieBreak
 	orgOf := t.organization
@@ -149,7 +159,7 @@ func newRecordSet[P any](t *table[P]) *recordSet[P] {
 }
 
 // readOnlySet returns the table's record set in r. The caller must not modify the set.
-func (t *table[P]) readOnlySet(r *recordSets) *recordSet[P] {
+func (t *table[P]) readOnlySet[_ tree.OnDemand](r *recordSets) *recordSet[P] {
 	if s, ok := r[t.frame].(*recordSet[P]); ok {
 		return s
 	}
@@ -161,7 +171,7 @@ func (t *table[P]) readOnlySet(r *recordSets) *recordSet[P] {
 //
 // Do not use the result after calling writableSet again. A dry run in another goroutine can publish a view at any time,
 // in which case the next call replaces the set with a copy.
-func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
+func (t *table[P]) writableSet[_ tree.OnDemand](r *recordSets) *recordSet[P] {
 	s, ok := r[t.frame].(*recordSet[P])
 	switch now := tree.PublishCount(); {
 	case !ok:
@@ -177,7 +187,7 @@ func (t *table[P]) writableSet(r *recordSets) *recordSet[P] {
 }
 
 // Put adds a record, replacing any record with the same primary key.
-func (t *table[P]) Put(st writableStore, record P) {
+func (t *table[P]) Put[_ tree.OnDemand](st writableStore, record P) {
 	old, had := tree.Set(&t.writableSet(st.ownRecordSets()).rows, record)
 	t.addSize(st, record, 1)
 	if had {
@@ -192,7 +202,7 @@ func (t *table[P]) Put(st writableStore, record P) {
 	}
 }
 
-func (t *table[P]) addToIndexes(st writableStore, record P, onlyRegionWide bool) {
+func (t *table[P]) addToIndexes[_ tree.OnDemand](st writableStore, record P, onlyRegionWide bool) {
 	for i, idx := range t.indexes {
 		if (idx.regionWide || !onlyRegionWide) && idx.includes(record) {
 			tree.Set(&t.writableSetForIndex(st, idx).indexes[i], record)
@@ -208,7 +218,7 @@ func (t *table[P]) addToIndexes(st writableStore, record P, onlyRegionWide bool)
 
 // Delete removes the record that has the same primary key as the given one. It returns the removed record and reports
 // whether it existed. Only the primary key fields need to be set.
-func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
+func (t *table[P]) Delete[_ tree.OnDemand](st writableStore, key P) (old P, had bool) {
 	if old, had = t.get(st, key); had {
 		tree.Delete(&t.writableSet(st.ownRecordSets()).rows, key)
 		t.addSize(st, old, -1)
@@ -217,18 +227,20 @@ func (t *table[P]) Delete(st writableStore, key P) (old P, had bool) {
 	return old, had
 }
 
-func (t *table[P]) addSize(st writableStore, record P, sign int) {
+func (t *table[P]) addSize[_ tree.OnDemand](st writableStore, record P, sign int) {
 	if t.size != nil {
 		t.writableSet(st.ownRecordSets()).size += sign * t.size(record)
 	}
 }
 
 // totalSize returns the sum of the sizes of the records in st.
-func (t *table[P]) totalSize(st store) int { return t.readOnlySet(st.ownRecordSets()).size }
+func (t *table[P]) totalSize[_ tree.OnDemand](st store) int {
+	return t.readOnlySet(st.ownRecordSets()).size
+}
 
 // removeFromIndexes removes the old record from the table's indexes. It skips any index for which skip returns true, for
 // example because a new record will replace that entry. skip may be nil.
-func (t *table[P]) removeFromIndexes(st writableStore, old P, skip func(*index[P]) bool) {
+func (t *table[P]) removeFromIndexes[_ tree.OnDemand](st writableStore, old P, skip func(*index[P]) bool) {
 	for i, idx := range t.indexes {
 		if idx.includes(old) && (skip == nil || !skip(idx)) {
 			tree.Delete(&t.writableSetForIndex(st, idx).indexes[i], old)
@@ -245,11 +257,13 @@ func (t *table[P]) removeFromIndexes(st writableStore, old P, skip func(*index[P
 	}
 }
 
-func (idx *index[P]) includes(record P) bool { return idx.filter == nil || idx.filter(record) }
+func (idx *index[P]) includes[_ tree.OnDemand](record P) bool {
+	return idx.filter == nil || idx.filter(record)
+}
 
 // writableSetForIndex returns the writable record set that holds the given index. This is the region's set for a region-wide
 // index, and st's own set otherwise.
-func (t *table[P]) writableSetForIndex(st writableStore, idx *index[P]) *recordSet[P] {
+func (t *table[P]) writableSetForIndex[_ tree.OnDemand](st writableStore, idx *index[P]) *recordSet[P] {
 	if idx.regionWide {
 		return t.writableSet(st.regionRecordSets())
 	}
@@ -257,12 +271,12 @@ func (t *table[P]) writableSetForIndex(st writableStore, idx *index[P]) *recordS
 }
 
 // hasRegionWideIndex reports whether the table has a hash index or another index that covers all organizations.
-func (t *table[P]) hasRegionWideIndex() bool {
+func (t *table[P]) hasRegionWideIndex[_ tree.OnDemand]() bool {
 	return t.hashes != nil || slices.ContainsFunc(t.indexes, func(idx *index[P]) bool { return idx.regionWide })
 }
 
 // addToRegionWideIndexes indexes the records of an organization that was loaded outside the region.
-func (t *table[P]) addToRegionWideIndexes(o *Organization) {
+func (t *table[P]) addToRegionWideIndexes[_ tree.OnDemand](o *Organization) {
 	if t.hasRegionWideIndex() {
 		for record := range t.all(o) {
 			t.addToIndexes(o, record, true)
@@ -272,7 +286,7 @@ func (t *table[P]) addToRegionWideIndexes(o *Organization) {
 
 // clearOrganization removes all records of an organization. It discards the organization's trees, which is much cheaper than
 // emptying them.
-func (t *table[P]) clearOrganization(o *Organization) {
+func (t *table[P]) clearOrganization[_ tree.OnDemand](o *Organization) {
 	rows := t.readOnlySet(&o.sets).rows
 	o.sets[t.frame] = nil
 	if !t.hasRegionWideIndex() {
@@ -284,7 +298,7 @@ func (t *table[P]) clearOrganization(o *Organization) {
 }
 
 // clearOrganizationAndReindex has the same result as clearOrganization, but its cost depends on the records that remain.
-func (t *table[P]) clearOrganizationAndReindex(s *State, o *Organization) {
+func (t *table[P]) clearOrganizationAndReindex[_ tree.OnDemand](s *State, o *Organization) {
 	o.sets[t.frame], s.sets[t.frame] = nil, nil
 	for other := range s.Organizations() {
 		for record := range t.all(other) {
@@ -294,25 +308,25 @@ func (t *table[P]) clearOrganizationAndReindex(s *State, o *Organization) {
 }
 
 // deleteOrganizationRecords removes an organization's records from a region table, unless they are declared as kept.
-func (t *table[P]) deleteOrganizationRecords(s *State, id directory.OrganizationID) {
+func (t *tablePart[P]) deleteOrganizationRecords(s *State, id directory.OrganizationID) {
 	switch {
 	case t.lifeCycle.deletion == kept:
 	case t.onDelete != nil:
-		t.onDelete(t, s, id)
+		t.onDelete(t.table, s, id)
 	default:
 		t.deleteAll(s, t.organizationRecords(s, id))
 	}
 }
 
 // deleteAll removes the given records. It is safe to pass an iterator over the table itself.
-func (t *table[P]) deleteAll(st writableStore, records iter.Seq[P]) {
+func (t *table[P]) deleteAll[_ tree.OnDemand](st writableStore, records iter.Seq[P]) {
 	for _, record := range slices.Collect(records) {
 		t.Delete(st, record)
 	}
 }
 
 // deleteFunc removes the records for which match returns true.
-func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
+func (t *table[P]) deleteFunc[_ tree.OnDemand](st writableStore, match func(P) bool) {
 	for _, record := range slices.Collect(t.all(st)) {
 		if match(record) {
 			t.Delete(st, record)
@@ -320,33 +334,41 @@ func (t *table[P]) deleteFunc(st writableStore, match func(P) bool) {
 	}
 }
 
-func (t *table[P]) get(st store, key P) (P, bool) {
+func (t *table[P]) get[_ tree.OnDemand](st store, key P) (P, bool) {
 	return t.readOnlySet(st.ownRecordSets()).rows.Get(key)
 }
 
 // first returns the record with the smallest primary key. Its counterpart, table.last, returns the record with the
 // largest.
-func (t *table[P]) first(st store) (P, bool) { return t.readOnlySet(st.ownRecordSets()).rows.Min() }
-func (t *table[P]) last(st store) (P, bool)  { return t.readOnlySet(st.ownRecordSets()).rows.Max() }
+func (t *table[P]) first[_ tree.OnDemand](st store) (P, bool) {
+	return t.readOnlySet(st.ownRecordSets()).rows.Min()
+}
+func (t *table[P]) last[_ tree.OnDemand](st store) (P, bool) {
+	return t.readOnlySet(st.ownRecordSets()).rows.Max()
+}
 
 // Count returns the number of records in st.
-func (t *table[P]) Count(st store) int { return t.readOnlySet(st.ownRecordSets()).rows.Len() }
+func (t *table[P]) Count[_ tree.OnDemand](st store) int {
+	return t.readOnlySet(st.ownRecordSets()).rows.Len()
+}
 
 // getByHash returns the record with the given hash. st must be the region.
-func (t *table[P]) getByHash(st store, hash directory.Hash) (P, bool) {
+func (t *table[P]) getByHash[_ tree.OnDemand](st store, hash directory.Hash) (P, bool) {
 	row, _ := t.readOnlySet(st.ownRecordSets()).hashes.Get(hashRow{hash: hash})
 	record, ok := row.record.(P)
 	return record, ok
 }
 
 // all iterates over the records in primary key order. To start at a given key, use table.from.
-func (t *table[P]) all(st store) iter.Seq[P] { return t.readOnlySet(st.ownRecordSets()).rows.All() }
-func (t *table[P]) from(st store, key P) iter.Seq[P] {
+func (t *table[P]) all[_ tree.OnDemand](st store) iter.Seq[P] {
+	return t.readOnlySet(st.ownRecordSets()).rows.All()
+}
+func (t *table[P]) from[_ tree.OnDemand](st store, key P) iter.Seq[P] {
 	return tree.From(t.readOnlySet(st.ownRecordSets()).rows, key)
 }
 
 // organizationRecords iterates over the records in st that belong to the given organization.
-func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) iter.Seq[P] {
+func (t *table[P]) organizationRecords[_ tree.OnDemand](st store, id directory.OrganizationID) iter.Seq[P] {
 	if _, isOrganization := st.(*Organization); isOrganization {
 		return t.all(st)
 	}
@@ -358,12 +380,12 @@ func (t *table[P]) organizationRecords(st store, id directory.OrganizationID) it
 }
 
 // indexTree returns the tree for the given index. If the index is region-wide, st must be the region.
-func (t *table[P]) indexTree(st store, idx *index[P]) tree.Of[P] {
+func (t *table[P]) indexTree[_ tree.OnDemand](st store, idx *index[P]) tree.Of[P] {
 	return t.readOnlySet(st.ownRecordSets()).indexes[idx.position]
 }
 
 // firstExpiredRecord returns the record with the earliest expiry and reports whether it has expired at the given time.
-func (t *table[P]) firstExpiredRecord(region *tables, now directory.Time) (P, bool) {
+func (t *table[P]) firstExpiredRecord[_ tree.OnDemand](region *tables, now directory.Time) (P, bool) {
 	if t.isRetention {
 		now = region.retentionTime(now)
 	}
@@ -412,24 +434,30 @@ type anyTable interface {
 	checkRegionWide(c *checker, v *View)
 }
 
-func (t *table[P]) tag() byte        { return t.frame }
-func (t *table[P]) rules() lifeCycle { return t.lifeCycle }
+// tablePart implements anyTable. Generic methods cannot implement an interface, and ordinary methods
+// of table would be compiled again in every package that uses a table.
+type tablePart[P any] struct{ *table[P] }
 
-func (t *table[P]) erase(e *erasure) {
+func (t *tablePart[P]) tag() byte        { return t.frame }
+func (t *tablePart[P]) rules() lifeCycle { return t.lifeCycle }
+
+func (t *tablePart[P]) clearOrganization(o *Organization) { t.table.clearOrganization(o) }
+
+func (t *tablePart[P]) erase(e *erasure) {
 	if t.onErase != nil {
-		t.onErase(t, e)
+		t.onErase(t.table, e)
 	}
 }
 
-func (t *table[P]) snapshot(f frameWriter, st store) { t.writeFrames(f, t.all(st)) }
+func (t *tablePart[P]) snapshot(f frameWriter, st store) { t.writeFrames(f, t.all(st)) }
 
-func (t *table[P]) writeFrames(f frameWriter, rows iter.Seq[P]) {
+func (t *table[P]) writeFrames[_ tree.OnDemand](f frameWriter, rows iter.Seq[P]) {
 	for row := range rows {
 		f.Put(t.frame, func(w *wire.Writer) { t.fields(wire.ForWriter(w), row) })
 	}
 }
 
-func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
+func (t *tablePart[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 	record := t.newRecord()
 	t.fields(wire.ForReader(r), record)
 	if o, ok := st.(*Organization); ok && t.organization != nil && t.organization(record) != o.record.ID {
@@ -441,7 +469,7 @@ func (t *table[P]) restore(_ *loader, st writableStore, r *wire.Reader) error {
 
 // check compares the indexes with a scan of the records in st. For region-wide indexes, it also counts the records, so
 // that checkRegionWide can verify the totals.
-func (t *table[P]) check(c *checker, v *View, st store) {
+func (t *tablePart[P]) check(c *checker, v *View, st store) {
 	own := t.readOnlySet(st.ownRecordSets())
 	region := t.readOnlySet(&v.sets)
 	counts := make([]int, len(t.indexes))
@@ -488,7 +516,7 @@ func (t *table[P]) check(c *checker, v *View, st store) {
 }
 
 // checkRegionWide compares the size of each region-wide index with the total that the check method counted.
-func (t *table[P]) checkRegionWide(c *checker, v *View) {
+func (t *tablePart[P]) checkRegionWide(c *checker, v *View) {
 	region := t.readOnlySet(&v.sets)
 	for i, idx := range t.indexes {
 		if idx.regionWide {

@@ -24,7 +24,7 @@ type corruption struct {
 
 // listCorruptions returns the ways to corrupt the table. View.Check must detect each of them. Pass true for an organization
 // table, and false for a region table.
-func (t *table[P]) listCorruptions(local bool) (all []corruption) {
+func (t *tablePart[P]) listCorruptions(local bool) (all []corruption) {
 	storeOf := func(s *State, o *Organization) writableStore {
 		if local {
 			return o
@@ -65,7 +65,7 @@ func (t *table[P]) listCorruptions(local bool) (all []corruption) {
 }
 
 func TestCheck_detectsCorruptTables(t *testing.T) {
-	tables := map[bool][]snapshotPart{true: {Sessions}}
+	tables := map[bool][]snapshotPart{true: {Sessions.part}}
 	for table := range tablesIn(organizationParts) {
 		tables[true] = append(tables[true], table)
 	}

@@ -10,8 +10,6 @@ import (
 
 // Records holds either the users or the groups of an organization. It has two indexes: one by ID, and one by source and
 // creation order.
-//
-// To keep the build fast, the larger operations are functions rather than methods. See Of.
 type Records[T any] struct {
 	ids    Of[idRow[T]]
 	order  Of[orderRow[T]]
@@ -75,7 +73,7 @@ func hashID(id directory.ResourceID) uint64 {
 
 // Set adds or replaces a record. Pass the record being replaced as old, or nil if there is none. Both records must have
 // the same ID and number.
-func (r *Records[T]) Set(record, old *T) {
+func (r *Records[T]) Set[_ OnDemand](record, old *T) {
 	h := r.keysOf(record)
 	if old != nil && r.keysOf(old).Source != h.Source {
 		r.removeFromOrderIndex(r.keysOf(old))
@@ -92,7 +90,7 @@ func (r *Records[T]) Set(record, old *T) {
 	}
 }
 
-// FillRecords adds many records at once. Like Fill, it is a function rather than a method to keep the build fast.
+// FillRecords adds many records at once.
 func FillRecords[T any](r *Records[T], records []*T) {
 	ids := make([]idRow[T], len(records))
 	order := make([]orderRow[T], len(records))
@@ -109,13 +107,13 @@ func FillRecords[T any](r *Records[T], records []*T) {
 }
 
 // Delete removes a record.
-func (r *Records[T]) Delete(record *T) {
+func (r *Records[T]) Delete[_ OnDemand](record *T) {
 	h := r.keysOf(record)
 	Delete(&r.ids, idRow[T]{hashID(h.ID), record})
 	r.removeFromOrderIndex(h)
 }
 
-func (r *Records[T]) removeFromOrderIndex(h RecordKeys) {
+func (r *Records[T]) removeFromOrderIndex[_ OnDemand](h RecordKeys) {
 	if row, ok := Delete(&r.order, orderRow[T]{source: h.Source, number: h.Number}); ok {
 		r.counts[h.Source]--
 		if row.active {
@@ -125,13 +123,13 @@ func (r *Records[T]) removeFromOrderIndex(h RecordKeys) {
 }
 
 // IsSameAs reports whether other is an unmodified copy of r, which must be part of a published view.
-func (r *Records[T]) IsSameAs(other *Records[T]) bool { return r.order == other.order }
+func (r *Records[T]) IsSameAs[_ OnDemand](other *Records[T]) bool { return r.order == other.order }
 
 // Len returns the number of records.
-func (r *Records[T]) Len() int { return r.ids.Len() }
+func (r *Records[T]) Len[_ OnDemand]() int { return r.ids.Len() }
 
 // ByID returns the record with the given ID.
-func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
+func (r *Records[T]) ByID[_ OnDemand](id directory.ResourceID) (*T, bool) {
 	row, ok := r.ids.Get(idRow[T]{hash: hashID(id)})
 	if ok && r.keysOf(row.record).ID != id {
 		return r.findAmongHashCollisions(id)
@@ -140,7 +138,7 @@ func (r *Records[T]) ByID(id directory.ResourceID) (*T, bool) {
 }
 
 // findAmongHashCollisions looks up an ID that has the same hash as another ID.
-func (r *Records[T]) findAmongHashCollisions(id directory.ResourceID) (*T, bool) {
+func (r *Records[T]) findAmongHashCollisions[_ OnDemand](id directory.ResourceID) (*T, bool) {
 	hash := hashID(id)
 	for row := range From(r.ids, idRow[T]{hash: hash - 1}) {
 		if row.hash != hash {
@@ -175,7 +173,7 @@ func ResolveSequentialIDs[T any](r *Records[T], ids []directory.ResourceID) (num
 }
 
 // ByNumber returns the record with the given number.
-func (r *Records[T]) ByNumber(n directory.Number) (*T, bool) {
+func (r *Records[T]) ByNumber[_ OnDemand](n directory.Number) (*T, bool) {
 	for source := directory.SourceSCIM; source <= directory.SourceJIT; source++ {
 		if r.counts[source] == 0 {
 			continue
@@ -221,10 +219,10 @@ func FilterNumbersBySource[T any](
 }
 
 // Count returns the number of records from one source.
-func (r *Records[T]) Count(source directory.Source) int { return r.counts[source] }
+func (r *Records[T]) Count[_ OnDemand](source directory.Source) int { return r.counts[source] }
 
 // ActiveCount returns the number of active records.
-func (r *Records[T]) ActiveCount() int { return r.active }
+func (r *Records[T]) ActiveCount[_ OnDemand]() int { return r.active }
 
 // CheckRecords returns an error if the indexes do not match a scan of the records.
 func CheckRecords[T any](r *Records[T]) error {
@@ -254,10 +252,10 @@ func CheckRecords[T any](r *Records[T]) error {
 }
 
 // All iterates over all records, ordered by source and then by creation.
-func (r *Records[T]) All() iter.Seq[*T] { return recordsOf(r.order.All()) }
+func (r *Records[T]) All[_ OnDemand]() iter.Seq[*T] { return recordsOf(r.order.All()) }
 
 // FromIndex iterates over the records from one source in creation order, starting at the given zero-based index.
-func (r *Records[T]) FromIndex(source directory.Source, index int) iter.Seq[*T] {
+func (r *Records[T]) FromIndex[_ OnDemand](source directory.Source, index int) iter.Seq[*T] {
 	if index < 0 || index >= r.counts[source] {
 		return func(func(*T) bool) {}
 	}
@@ -268,7 +266,7 @@ func (r *Records[T]) FromIndex(source directory.Source, index int) iter.Seq[*T] 
 }
 
 // After iterates over the records from one source in creation order, starting at the first number greater than n.
-func (r *Records[T]) After(source directory.Source, n directory.Number) iter.Seq[*T] {
+func (r *Records[T]) After[_ OnDemand](source directory.Source, n directory.Number) iter.Seq[*T] {
 	if n == math.MaxUint32 {
 		return func(func(*T) bool) {}
 	}

@@ -38,6 +38,11 @@ type Of[T any] interface {
 	cursorAfter(item T) func() (T, bool)               // a cursor that starts after the given item, which must be in the tree
 }
 
+// OnDemand constrains an unused type parameter, which callers never write because it is inferred.
+// The parameter makes a method generic, so the compiler generates the method only where it is
+// called. An ordinary method is generated for every instantiation of its type.
+type OnDemand interface{ struct{} }
+
 // publications counts the published views of all ledgers in this process. If the count has increased since a tree was
 // last written, a view may share that tree.
 var publications atomic.Uint64
