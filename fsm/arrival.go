@@ -175,7 +175,7 @@ func (tx *txn) parseArchive(parts []string) (*state.ArrivingOrganization, *direc
 		return nil, directory.Errorf(directory.KindInvalid, "",
 			"the uploaded parts do not form a valid archive for this organization")
 	}
-	return a, directory.CheckArchiveSize(size, a.HistoryBytes())
+	return a, directory.CheckArchiveSize(size, a.Organization.HistoryBytes())
 }
 
 // preparedArrival is an archive that was parsed in advance, together with the inputs of parseArchive.
@@ -213,7 +213,7 @@ func (tx *txn) validateArchivedOrganization(a *state.ArrivingOrganization, kind 
 	if refusal := tx.state.LatestMove(tx.organizationID).CheckWritable(); refusal != nil && kind != directory.ArrivalMoved {
 		return refusal
 	}
-	fields := command.OrganizationFields(a.Record().OrganizationFields)
+	fields := command.OrganizationFields(a.Organization.Record().OrganizationFields)
 	if refusal := checkOrganizationUnique(tx, &fields); refusal != nil {
 		return refusal
 	}

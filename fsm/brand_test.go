@@ -44,7 +44,7 @@ func TestBrand_isValidatedAndArchived(t *testing.T) {
 			t.Fatal(err)
 		}
 		if arrived, err := state.ReadArchive(&archive, "acme", levels.Max); err != nil ||
-			arrived.Brand().BrandFields != want {
+			arrived.Organization.Brand().BrandFields != want {
 			t.Errorf("purpose %d: %v", purpose, err)
 		}
 	}

@@ -160,7 +160,7 @@ func TestReadArchive_acceptsRetiredCredentialsOnlyFromV0_41(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := arriving.RetiredCredential(testHash(1)); !ok {
+	if _, ok := arriving.Organization.RetiredCredential(testHash(1)); !ok {
 		t.Error("the retired token did not move with its organization")
 	}
 	archive[bytes.Index(archive, []byte(testIdentity.Cluster))+len(testIdentity.Cluster)] = levels.V0_19

@@ -21,16 +21,16 @@ func (r *request) resolveCreateConflict(
 	if err != nil {
 		return Response{}, err
 	}
-	found, users := v.DecideCreate(&state.SCIMCreate{
+	found, users := v.org.DecideCreate(&state.SCIMCreate{
 		UserNameKey: fields.UserNameKey, Emails: fields.Emails, ExternalID: fields.ExternalID,
 		Level: v.level, FromGoogle: r.actorName() == directory.GoogleActor,
 	})
-	if err := r.checkReuse(v.Organization, found, users, &fields, conflictErr); err != nil {
+	if err := r.checkReuse(v.org, found, users, &fields, conflictErr); err != nil {
 		return Response{}, err
 	}
 	existing := users[0]
 	reused := userRecord(existing)
-	if err := r.claimResource(ctx, v.Organization, reused); err != nil {
+	if err := r.claimResource(ctx, v.org, reused); err != nil {
 		return Response{}, err
 	}
 	write := &command.ReplaceUser{
@@ -47,9 +47,9 @@ func (r *request) resolveCreateConflict(
 		return Response{}, directory.Unavailable(0, err, "the user was modified by another request")
 	}
 	if err != nil {
-		return Response{}, explainConflict(v.Organization, Users, "userName", fields.UserName, err)
+		return Response{}, explainConflict(v.org, Users, "userName", fields.UserName, err)
 	}
-	r.askAboutDuplicates(ctx, v.Organization, existing, &fields)
+	r.askAboutDuplicates(ctx, v.org, existing, &fields)
 	reused = reused.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(&v, &reused, v.types.compileSelection(q), statusCreated)
 }

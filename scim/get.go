@@ -17,11 +17,11 @@ func (e *Engine) Get(ctx context.Context, a Actor, kind Kind, id string, q Query
 	if err != nil {
 		return Response{}, err
 	}
-	found, ok := findRecord(v.Organization, kind, id)
+	found, ok := findRecord(v.org, kind, id)
 	if !ok {
 		return Response{}, notFoundError(kind, id)
 	}
-	r.claimRead(ctx, v.Organization, found, nil)
+	r.claimRead(ctx, v.org, found, nil)
 	if c.IfNoneMatch != "" && matchesETag(c.IfNoneMatch, found.version) {
 		return Response{Status: statusNotModified, ETag: etag(found.version), Location: v.location(&found)}, nil
 	}

@@ -108,7 +108,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 		return Response{}, err
 	}
 	r.name = fields.DisplayName
-	members, err := r.findMembers(v.Organization, schema.Members(o), false)
+	members, err := r.findMembers(v.org, schema.Members(o), false)
 	if err != nil {
 		return Response{}, err
 	}
@@ -125,7 +125,7 @@ func (r *request) tryCreateGroup(ctx context.Context, id directory.ResourceID, q
 			})
 	}
 	if err != nil {
-		return Response{}, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName",
+		return Response{}, markStaleIfMemberDeleted(explainConflict(v.org, Groups, "displayName",
 			fields.DisplayName, err))
 	}
 	created := record{
@@ -140,7 +140,7 @@ func (v *view) checkGroupName(fields *command.GroupFields, id directory.Resource
 	if !needsStaging(members) {
 		return nil
 	}
-	for existing := range v.SCIMGroupsByName(fields.DisplayNameKey) {
+	for existing := range v.org.SCIMGroupsByName(fields.DisplayNameKey) {
 		if existing.ID != id && !existing.HasDifferentExternalID(fields.ExternalID) {
 			return directory.Errorf(directory.KindConflict, "displayName", "displayName is already taken")
 		}
@@ -151,7 +151,7 @@ func (v *view) checkGroupName(fields *command.GroupFields, id directory.Resource
 // replaceGroup implements PUT: it replaces the group's attributes and members with those in the body. Members that are
 // not visible through SCIM are kept.
 func (r *request) replaceGroup(ctx context.Context, v *view, current record, o schema.Object, s selection) (Response, error) {
-	members, err := r.findMembers(v.Organization, schema.Members(o), false)
+	members, err := r.findMembers(v.org, schema.Members(o), false)
 	if err != nil {
 		return Response{}, err
 	}
@@ -167,7 +167,7 @@ func (r *request) replaceGroup(ctx context.Context, v *view, current record, o s
 			return Response{}, err
 		}
 	}
-	if err := r.claim(ctx, v.Organization, current.number, members); err != nil {
+	if err := r.claim(ctx, v.org, current.number, members); err != nil {
 		return Response{}, err
 	}
 	v.diffMembers(current, members, &update)
@@ -191,7 +191,7 @@ func (v *view) diffMembers(current record, members []record, update *command.Upd
 	want := make(map[directory.Number]bool, len(members))
 	for _, m := range members {
 		want[m.number] = true
-		if !v.IsMember(current.number, m.number) {
+		if !v.org.IsMember(current.number, m.number) {
 			update.Add = append(update.Add, m.id)
 		}
 	}
@@ -241,7 +241,7 @@ func (r *request) updateGroup(
 			})
 	}
 	if err != nil {
-		return result, false, markStaleIfMemberDeleted(explainConflict(v.Organization, Groups, "displayName", name, err))
+		return result, false, markStaleIfMemberDeleted(explainConflict(v.org, Groups, "displayName", name, err))
 	}
 	return result, true, nil
 }

@@ -53,7 +53,7 @@ func (v *view) onlyAddsMuch(u *command.UpdateGroup) bool {
 	if len(u.Remove) > 0 {
 		return false
 	}
-	if current, ok := findRecord(v.Organization, Groups, string(u.ID)); ok && u.Fields != nil {
+	if current, ok := findRecord(v.org, Groups, string(u.ID)); ok && u.Fields != nil {
 		if len(u.Fields.Attributes) > len(current.storedJSON())+smallGrowthBytes {
 			return true
 		}

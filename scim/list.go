@@ -80,15 +80,15 @@ func (r *request) list(ctx context.Context, params *Query) (Response, error) {
 	b := r.newBuffer()
 	var found page
 	if q.isUnfilteredAndUnsorted() {
-		found = listUnfiltered(v.Organization, q, pos, b)
+		found = listUnfiltered(v.org, q, pos, b)
 	} else if q.isSortedByName() {
-		found = listByName(v.Organization, q, b)
+		found = listByName(v.org, q, b)
 	} else if found, err = r.listMatches(ctx, &v, q, pos, b); err != nil {
 		r.note.Operations = params.formatForSyncLog()
 		return Response{}, err
 	}
 	if r.makesClaims && found.total == 1 && len(b.records) == 1 {
-		r.claimLookup(ctx, v.Organization, q, b.records[0])
+		r.claimLookup(ctx, v.org, q, b.records[0])
 	}
 	return r.encodeListResponse(&v, q, found, b)
 }

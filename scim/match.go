@@ -78,7 +78,7 @@ func (m *matcher) startAfter(pos *pagePosition) error {
 
 // collectMatches adds the matches of one resource type.
 func (m *matcher) collectMatches(p *plan, s filter.Sort) error {
-	candidates, scan := p.candidates(m.v.Organization)
+	candidates, scan := p.candidates(m.v.org)
 	e := &evaluator{v: m.v, kind: p.kind, order: s}
 	passesScreen, matchesRest, sortKey := e.compileOptional(p.screen), e.compileOptional(p.rest), e.compileSortKey()
 	seen := 0
@@ -97,7 +97,7 @@ func (m *matcher) collectMatches(p *plan, s filter.Sort) error {
 			m.budget--
 		}
 		if e.current.listsMembers {
-			m.budget -= m.v.CountMembersUpTo(r.number, maxScan)
+			m.budget -= m.v.org.CountMembersUpTo(r.number, maxScan)
 		}
 		if m.budget < 0 {
 			return badRequest(schema.TooMany,
@@ -110,7 +110,7 @@ func (m *matcher) collectMatches(p *plan, s filter.Sort) error {
 
 func (m *matcher) hasMembers(group directory.Number, ids []directory.ResourceID) bool {
 	for _, id := range ids {
-		if member, ok := findUserOrGroup(m.v.Organization, id); !ok || !m.v.IsMember(group, member.number) {
+		if member, ok := findUserOrGroup(m.v.org, id); !ok || !m.v.org.IsMember(group, member.number) {
 			return false
 		}
 	}

@@ -35,7 +35,7 @@ func (v *view) newMemberFilter(operands ...filter.Node) *memberFilter {
 		operand := memberOperand{filter.SplitByValue(n), map[directory.Number]bool{}}
 		for _, id := range operand.Named {
 			for _, kind := range bothKinds { // A user and a group can have been imported with the same ID.
-				r, ok := findRecord(v.Organization, kind, id)
+				r, ok := findRecord(v.org, kind, id)
 				if !ok {
 					continue
 				}
@@ -59,7 +59,7 @@ func (f *memberFilter) matches(member *record) bool {
 
 // find returns the members of a group that match. It lists the members only if one whom the filter does not name can match.
 func (f *memberFilter) find(group directory.Number, withRestored bool) iter.Seq[record] {
-	o := f.v.Organization
+	o := f.v.org
 	candidates := []iter.Seq[record]{recordsByNumber(o, o.MembersOf(group), findByNumber)}
 	switch {
 	case f.Others == nil:
@@ -85,5 +85,5 @@ func (f *memberFilter) countCandidates(group directory.Number, limit int) int {
 	if f.Others == nil {
 		return 0 // Each one is looked up.
 	}
-	return f.v.CountMembersUpTo(group, limit)
+	return f.v.org.CountMembersUpTo(group, limit)
 }

@@ -125,16 +125,16 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 	hasEffect := false
 	remove := make([]directory.ResourceID, 0, len(m.Remove))
 	for _, id := range m.Remove {
-		if member, ok := findUserOrGroup(v.Organization, directory.ResourceID(id)); ok {
-			hasEffect = hasEffect || v.IsMember(current.number, member.number) || v.IsRestoredMember(current.number, member.number)
+		if member, ok := findUserOrGroup(v.org, directory.ResourceID(id)); ok {
+			hasEffect = hasEffect || v.org.IsMember(current.number, member.number) || v.org.IsRestoredMember(current.number, member.number)
 			remove = append(remove, member.id)
 		}
 	}
-	members, err := r.findMembers(v.Organization, m.Add, len(remove) > 0)
+	members, err := r.findMembers(v.org, m.Add, len(remove) > 0)
 	if err != nil {
 		return err
 	}
-	if err := r.claim(ctx, v.Organization, current.number, members); err != nil {
+	if err := r.claim(ctx, v.org, current.number, members); err != nil {
 		return err
 	}
 	if m.Mode == patch.Replace {
@@ -143,7 +143,7 @@ func (r *request) patchMembers(ctx context.Context, v *view, current record, m p
 		return nil
 	}
 	for _, member := range members {
-		hasEffect = hasEffect || !v.IsMember(current.number, member.number)
+		hasEffect = hasEffect || !v.org.IsMember(current.number, member.number)
 	}
 	if m.RemoveMatching != nil {
 		update.ExpectVersion = current.version
@@ -196,7 +196,7 @@ func (r *request) patchBudget() *patch.Budget {
 func (r *request) groupPatchResponse(
 	ctx context.Context, v *view, group record, removed int, seq uint64, opts responseOptions,
 ) (Response, error) {
-	large := v.CountMembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
+	large := v.org.CountMembersUpTo(group.number, maxMembersInResponse+removed+1) > maxMembersInResponse+removed
 	switch {
 	case opts.minimal || large && !opts.full:
 		return noContentResponse(v, &group), nil
@@ -207,8 +207,8 @@ func (r *request) groupPatchResponse(
 	if err != nil {
 		return Response{}, err
 	}
-	updated, ok := findRecord(after.Organization, Groups, string(group.id))
-	if !ok || !opts.full && after.CountMembersUpTo(updated.number, maxMembersInResponse+1) > maxMembersInResponse {
+	updated, ok := findRecord(after.org, Groups, string(group.id))
+	if !ok || !opts.full && after.org.CountMembersUpTo(updated.number, maxMembersInResponse+1) > maxMembersInResponse {
 		return noContentResponse(v, &group), nil
 	}
 	return r.resourceResponse(&after, &updated, opts.selection, statusOK)

@@ -16,7 +16,7 @@ type view struct {
 	base  string
 	types *resourceTypes
 	level uint64 // of the ledger
-	*state.Organization
+	org   *state.Organization
 }
 
 // scimID returns the ID that the identity provider uses for a record.
@@ -24,7 +24,7 @@ func (v *view) scimID(r *record) string {
 	if r.isNew() {
 		return string(r.id)
 	}
-	return v.SCIMID(r.id)
+	return v.org.SCIMID(r.id)
 }
 
 // selection describes which attributes of a resource the client requested.
@@ -119,15 +119,15 @@ func (v *view) appendWithoutDecoding(out []byte, r *record, members bool) []byte
 
 func (v *view) appendGroups(out []byte, r *record) []byte {
 	var buf [16]directory.Number
-	direct := slices.AppendSeq(buf[:0], v.GroupsOf(r.number))
+	direct := slices.AppendSeq(buf[:0], v.org.GroupsOf(r.number))
 	mark := len(out)
 	out = append(out, `"groups":[`...)
 	start := len(out)
-	out = v.appendLinks(out, recordsByNumber(v.Organization, slices.Values(direct), findGroupByNumber), "direct")
+	out = v.appendLinks(out, recordsByNumber(v.org, slices.Values(direct), findGroupByNumber), "direct")
 	if len(out) == start {
 		return out[:mark] // the user has no visible groups
 	}
-	if indirect := findIndirectGroups(v.Organization, direct); len(indirect) > 0 {
+	if indirect := findIndirectGroups(v.org, direct); len(indirect) > 0 {
 		out = append(out, ',')
 		out = v.appendLinks(out, slices.Values(indirect), "indirect")
 	}
@@ -139,7 +139,7 @@ func (v *view) members(r *record) iter.Seq[record] {
 	if r.isNew() || r.links != nil {
 		return slices.Values(r.links)
 	}
-	return recordsByNumber(v.Organization, v.MembersOf(r.number), findByNumber)
+	return recordsByNumber(v.org, v.org.MembersOf(r.number), findByNumber)
 }
 
 // recordsByNumber returns an iterator over the visible records with the given ledger numbers.
@@ -263,10 +263,10 @@ func (v *view) addAttribute(o schema.Object, r *record, name string) {
 		if r.isNew() {
 			return
 		}
-		direct := slices.Collect(v.GroupsOf(r.number))
-		if links := v.linkObjects(recordsByNumber(v.Organization, slices.Values(direct), findGroupByNumber),
+		direct := slices.Collect(v.org.GroupsOf(r.number))
+		if links := v.linkObjects(recordsByNumber(v.org, slices.Values(direct), findGroupByNumber),
 			"direct"); len(links) > 0 {
-			indirect := v.linkObjects(slices.Values(findIndirectGroups(v.Organization, direct)), "indirect")
+			indirect := v.linkObjects(slices.Values(findIndirectGroups(v.org, direct)), "indirect")
 			o[name] = append(links, indirect...)
 		}
 	}

@@ -188,10 +188,10 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 	r.note.Changes = withStatusTransition(r.note.Changes, current.user.IsActiveAtSource(), fields.Active)
 	result, err := r.propose(ctx, &command.ReplaceUser{ID: current.id, ExpectVersion: current.version, UserFields: fields})
 	if err != nil {
-		return Response{}, r.explainFailedRename(ctx, v.Organization, current.user, &fields, err)
+		return Response{}, r.explainFailedRename(ctx, v.org, current.user, &fields, err)
 	}
 	if hasNewNames(current.user, &fields) {
-		r.askAboutDuplicates(ctx, v.Organization, current.user, &fields)
+		r.askAboutDuplicates(ctx, v.org, current.user, &fields)
 	}
 	current = current.withWriteApplied(fields.Attributes, result)
 	return r.resourceResponse(v, &current, s, statusOK)

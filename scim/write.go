@@ -75,7 +75,7 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 		}
 		m.parsedWith = v.types
 	}
-	current, ok := findRecord(v.Organization, r.kind, r.id)
+	current, ok := findRecord(v.org, r.kind, r.id)
 	if !ok {
 		if r.note.Method == directory.SyncDelete {
 			err = state.AwaitAllNodes(ctx, r.Viewer) // This may be a retry of a deletion that is not enforced yet.
@@ -84,7 +84,7 @@ func (r *request) tryMutation(ctx context.Context, c Conditions, m *mutation) (R
 	}
 	r.name = current.uniqueName()
 	if r.note.Method != directory.SyncDelete {
-		if err := r.claimResource(ctx, v.Organization, current); err != nil {
+		if err := r.claimResource(ctx, v.org, current); err != nil {
 			return Response{}, err
 		}
 	}

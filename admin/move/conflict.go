@@ -32,7 +32,7 @@ func explainIDConflict(view *state.View, c command.Command, refusal error) error
 		return refusal
 	}
 	var conflicts []string
-	for imported := range a.ImportRecords() {
+	for imported := range a.Organization.ImportRecords() {
 		if other, ok := view.OrganizationByImportedID(imported.ID); ok && !imported.NeverImported && other.Record().ID != c.Organization {
 			conflicts = append(conflicts, fmt.Sprintf("%s (in %s)", imported.ID, other.Record().Slug))
 		}

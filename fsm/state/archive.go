@@ -31,7 +31,7 @@ func (v *View) WriteArchive(w io.Writer, o *Organization, purpose ArchivePurpose
 
 // ArrivingOrganization is an organization that has been read from an archive but not yet added to a ledger.
 type ArrivingOrganization struct {
-	*Organization
+	Organization *Organization
 	archiveState *State
 }
 
@@ -71,11 +71,11 @@ func ReadArchive(in io.Reader, id directory.OrganizationID, maxLevel uint64) (*A
 // belongs to another organization.
 func (s *State) HasConflict(a *ArrivingOrganization) bool {
 	for t, st := range a.yieldTables {
-		if t.hasConflict(s, st, a.record.ID) {
+		if t.hasConflict(s, st, a.Organization.record.ID) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(slices.Collect(a.Connections()), s.IsLegacyClaimTaken)
+	return slices.ContainsFunc(slices.Collect(a.Organization.Connections()), s.IsLegacyClaimTaken)
 }
 
 // yieldTables yields each table together with the store that holds the arriving organization's records for that table.
@@ -96,7 +96,7 @@ func (a *ArrivingOrganization) yieldTables(yield func(anyTable, store) bool) {
 // command must use. The organization keeps its versions and log positions, so the ledger's seq skips past the archive's
 // seq if necessary.
 func (s *State) AddArrivingOrganization(a *ArrivingOrganization) (seq uint64) {
-	o, id := a.Organization, a.record.ID
+	o, id := a.Organization, a.Organization.record.ID
 	s.seq = max(s.seq, a.archiveState.seq+1)
 	s.deleteFromRegionTables(id)
 	s.DropArchiveParts(id)

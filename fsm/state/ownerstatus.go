@@ -22,7 +22,7 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 	} else if deleted, ok := o.DeletedUser(id); ok {
 		s.User = deleted.User
 		s.Deleted = true
-		facts = restoredUserFacts{o, deleted.Groups}
+		facts = restoredUserFacts{o, o, deleted.Groups}
 	} else {
 		return s
 	}
@@ -34,18 +34,19 @@ func (o *Organization) OwnerStatus(id directory.ResourceID, now directory.Time) 
 
 // restoredUserFacts wraps an organization and adds the group memberships that a deleted user would regain if restored.
 type restoredUserFacts struct {
-	*Organization
-	groups []directory.Number
+	directory.Facts
+	organization *Organization
+	groups       []directory.Number
 }
 
 func (f restoredUserFacts) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
 	return func(yield func(directory.Membership) bool) {
 		for _, number := range f.groups {
-			if group, ok := f.GroupByNumber(number); ok && f.CanRejoin(group, user) &&
+			if group, ok := f.organization.GroupByNumber(number); ok && f.organization.CanRejoin(group, user) &&
 				!yield(directory.Membership{Group: group}) {
 				return
 			}
 		}
-		f.Organization.MembershipsOf(user)(yield)
+		f.organization.MembershipsOf(user)(yield)
 	}
 }

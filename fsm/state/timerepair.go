@@ -56,6 +56,8 @@ func (r *timeRepairer) keepRemainingLifetime(expires *directory.Time) bool {
 type timeRule func(*timeRepairer, writableStore)
 
 // editRecords returns a rule that passes a shallow copy of each record to edit, and stores the copy if edit returns true.
+//
+//go:noinline
 func editRecords[P any](t *table[P], edit func(*timeRepairer, P) bool) timeRule {
 	return func(r *timeRepairer, st writableStore) {
 		for _, old := range slices.Collect(t.all(st)) {
@@ -68,6 +70,8 @@ func editRecords[P any](t *table[P], edit func(*timeRepairer, P) bool) timeRule 
 }
 
 // clampInOrder is for tables in which the order of creation decides something. It gives future records distinct times just before To.
+//
+//go:noinline
 func clampInOrder[P any](t *table[P], created func(P) *directory.Time) timeRule {
 	return func(r *timeRepairer, st writableStore) {
 		records := slices.SortedStableFunc(t.all(st), func(a, b P) int { return cmp.Compare(*created(a), *created(b)) })

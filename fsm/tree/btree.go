@@ -21,6 +21,8 @@ type bTree[T any] struct {
 const degree = 24
 
 // New returns an empty tree that is sorted by less.
+//
+//go:noinline
 func New[T any](less func(a, b T) bool) Of[T] {
 	return &bTree[T]{items: btree.NewBTreeGOptions(less, btree.Options{Degree: degree, NoLocks: true})}
 }
