@@ -63,8 +63,13 @@ var importTable = map[string][]string{
 	"fsm/record":    {"fsm/directory", "fsm/levels", "fsm/wire"},
 	"fsm/command":   {"fsm/directory", "fsm/levels", "fsm/record", "fsm/wire", "internal/seal"},
 	"fsm/packed":    {"fsm/directory", "fsm/tree", "fsm/wire"},
-	"fsm/state":     {"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/wire", "internal/collections"},
 	"fsm/feed":      {"fsm/directory", "fsm/levels", "fsm/state"},
+
+	"fsm/tree/instances": {"fsm/directory", "fsm/tree"},
+	"fsm/state": {
+		"fsm/directory", "fsm/levels", "fsm/record", "fsm/dedup", "fsm/packed", "fsm/tree", "fsm/tree/instances", "fsm/wire",
+		"internal/collections",
+	},
 
 	"service":    serviceImports,
 	"authserver": {"fsm/directory", "internal/..."},
@@ -194,6 +199,7 @@ var deterministic = map[string][]string{
 	"fsm/dedup":        {},
 	"internal/message": {},
 
+	"fsm/tree/instances":   {},
 	"internal/collections": {},
 }
 

@@ -2,6 +2,7 @@ package state
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -22,6 +23,7 @@ var futureUsers = declareTable(table[*futureUser]{
 		wire.Int(f, &u.At)
 		wire.Uint(f, &u.Seq)
 	},
+	newTree:        tree.New[*futureUser],
 	order:          func(a, b *futureUser) bool { return a.ID < b.ID },
 	expiry:         func(u *futureUser) directory.Time { return u.At + longestEventRetention },
 	isRetention:    true,

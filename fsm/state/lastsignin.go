@@ -7,6 +7,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
 	"domicile/fsm/packed"
+	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -36,7 +37,8 @@ var (
 			wire.Int(f, &last.at)
 			wire.Text(f, &last.address)
 		},
-		order: func(a, b *lastSignIn) bool { return a.user < b.user || (a.user == b.user && a.address < b.address) },
+		newTree: tree.New[*lastSignIn],
+		order:   func(a, b *lastSignIn) bool { return a.user < b.user || (a.user == b.user && a.address < b.address) },
 		onErase: func(t *table[*lastSignIn], e *erasure) {
 			t.Delete(e.organization, &lastSignIn{signInAccount: signInAccount{user: e.user.Number}})
 			dropFormerBreakGlass(t, e.organization) // The person may have had one of these addresses.
@@ -60,6 +62,7 @@ var (
 			wire.Uint(f, &b.before.Seq)
 			wire.Uint(f, &b.before.Ordinal)
 		},
+		newTree:      tree.New[*signInBacklog],
 		order:        func(a, b *signInBacklog) bool { return a.organization < b.organization },
 		organization: func(b *signInBacklog) directory.OrganizationID { return b.organization },
 

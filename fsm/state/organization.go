@@ -8,6 +8,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/packed"
 	"domicile/fsm/tree"
+	"domicile/fsm/tree/instances"
 )
 
 // Organization holds one organization's data in a view, such as its users, groups, memberships, tokens, connections and
@@ -55,7 +56,7 @@ type emailRow struct {
 func (s *State) newOrganization(org *directory.Organization) *Organization {
 	return &Organization{
 		record: org, next: 1, parentSets: &s.sets,
-		users: tree.NewRecords(func(u *directory.User) tree.RecordKeys {
+		users: instances.NewUsers(func(u *directory.User) tree.RecordKeys {
 			return tree.RecordKeys{ID: u.ID, Number: u.Number, Source: u.Source, Active: u.Active}
 		}),
 		usersByName: tree.New(func(a, b *directory.User) bool { return a.UserNameKey < b.UserNameKey }),
@@ -65,7 +66,7 @@ func (s *State) newOrganization(org *directory.Organization) *Organization {
 		usersByEmail: tree.New(func(a, b emailRow) bool {
 			return a.email < b.email || a.email == b.email && a.user.Number < b.user.Number
 		}),
-		groups: tree.NewRecords(func(g *directory.Group) tree.RecordKeys {
+		groups: instances.NewGroups(func(g *directory.Group) tree.RecordKeys {
 			return tree.RecordKeys{ID: g.ID, Number: g.Number, Source: g.Source}
 		}),
 		groupsByName: tree.New(func(a, b *directory.Group) bool {

@@ -7,6 +7,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/tree"
+	"domicile/fsm/tree/instances"
 	"domicile/fsm/wire"
 )
 
@@ -49,6 +50,9 @@ type table[P any] struct {
 	onErase        func(t *table[P], e *erasure) // removes the data of an erased person
 	nothingToErase string                        // explains why the table has no personal data to remove
 
+	// A table sets newTree to tree.New[P] only if package instances cannot list its record type.
+	newTree func(less func(a, b P) bool) tree.Of[P]
+
 	newRecord func() P
 	clone     func(P) P
 	newSet    func() *recordSet[P] // a field rather than a method, so that importing packages do not recompile the B-tree
@@ -77,6 +81,9 @@ func declareTable[T any](t table[*T]) *table[*T] {
 //
 //go:noinline
 func (t *table[P]) complete[_ tree.OnDemand]() {
+	if t.newTree == nil {
+		t.newTree = instances.Constructor[P]()
+	}
 	if t.expiry != nil {
 		t.byExpiry = t.newExpiryIndex()
 		t.indexes = append(t.indexes, t.byExpiry)
@@ -145,9 +152,9 @@ func (s *State) regionRecordSets() *recordSets        { return &s.sets }
 func (o *Organization) regionRecordSets() *recordSets { return o.parentSets }
 
 func newRecordSet[P any](t *table[P]) *recordSet[P] {
-	s := &recordSet[P]{rows: tree.New(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
+	s := &recordSet[P]{rows: t.newTree(t.order), indexes: make([]tree.Of[P], len(t.indexes))}
 	for i, idx := range t.indexes {
-		s.indexes[i] = tree.New(idx.less)
+		s.indexes[i] = t.newTree(idx.less)
 	}
 	if t.hashes != nil {
 		s.hashes = tree.New(func(a, b hashRow) bool { return lessHash(a.hash, b.hash) })

@@ -1,10 +1,14 @@
 package state
 
-import "domicile/fsm/wire"
+import (
+	"domicile/fsm/tree"
+	"domicile/fsm/wire"
+)
 
 // testCopyMarks has one record if the organization is a test copy.
 var testCopyMarks = declareTable(table[*bool]{
 	frame: frameTestCopy, fields: wire.Fields.Bool,
+	newTree:    tree.New[*bool],
 	order:      func(_, _ *bool) bool { return false },
 	maxRecords: 1,
 

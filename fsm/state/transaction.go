@@ -3,6 +3,7 @@ package state
 import (
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
+	"domicile/fsm/tree"
 	"domicile/fsm/wire"
 )
 
@@ -20,7 +21,8 @@ var transactions = declareTable(table[*usedTransaction]{
 		wire.Int(f, &t.expires)
 		f.Later(levels.V0_19, func(f wire.Fields) { wire.Uint(f, &t.seq) })
 	},
-	order: func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
+	newTree: tree.New[*usedTransaction],
+	order:   func(a, b *usedTransaction) bool { return lessHash(a.hash, b.hash) },
 	// Add 1 because the transaction is still valid at exactly t.expires.
 	expiry: func(t *usedTransaction) directory.Time { return t.expires + 1 },
 
