@@ -140,5 +140,5 @@ func checkAgentSettingsPermission(call api.Call, old, next *directory.Organizati
 	if sameLifetimes && slices.Equal(old.ForbiddenApplications, next.ForbiddenApplications) {
 		return nil
 	}
-	return CheckPermission(call, api.Do.ForbidAgentApplication.Permission)
+	return CheckPermission(call, api.Do.ForbidAgentApplication.Spec.Permission)
 }

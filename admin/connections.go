@@ -10,7 +10,7 @@ import (
 // PrepareTestSignIn returns the temporary ledger for a test sign-in; see connection.Service.PrepareTestSignIn. The
 // caller needs permission to edit the connection request.
 func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*connection.Sandbox, error) {
-	if err := CheckPermission(call, api.Do.EditConnectionRequest.Permission); err != nil {
+	if err := CheckPermission(call, api.Do.EditConnectionRequest.Spec.Permission); err != nil {
 		return nil, err
 	}
 	return s.connections.PrepareTestSignIn(ctx, call)
@@ -19,7 +19,7 @@ func (s *Service) PrepareTestSignIn(ctx context.Context, call api.Call) (*connec
 // RecordTestSignIn records a test sign-in that has passed; see connection.Service.RecordTestSignIn. The caller needs
 // permission to edit the connection request.
 func (s *Service) RecordTestSignIn(ctx context.Context, call api.Call, sandbox *connection.Sandbox) (bool, error) {
-	if err := CheckPermission(call, api.Do.EditConnectionRequest.Permission); err != nil {
+	if err := CheckPermission(call, api.Do.EditConnectionRequest.Spec.Permission); err != nil {
 		return false, err
 	}
 	return s.connections.RecordTestSignIn(ctx, call, sandbox)

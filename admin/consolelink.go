@@ -101,7 +101,7 @@ func (s *Service) revokeConsoleLinks(ctx context.Context, call api.Call, in api.
 	for _, link := range links {
 		call.ID = string(link.ID)
 		holder := newKeyCaller(link)
-		_, err := s.revokeKey(ctx, call, api.KeyRevocation{Cascade: holder.Can(api.Do.CreateOrganizationKey.Needs())})
+		_, err := s.revokeKey(ctx, call, api.KeyRevocation{Cascade: holder.Can(api.Do.CreateOrganizationKey.Spec.Needs())})
 		if err == nil {
 			out.Revoked++
 		} else if directory.KindOf(err) != directory.KindNotFound { // Another request may have been faster.

@@ -69,8 +69,8 @@ func checkOrganizationQueryPermissions(call api.Call, in *api.OrganizationQuery)
 	}
 	// The list has only the organizations that an API key is limited to, so that limit is no reason to refuse it.
 	call.Organizations = nil
-	return cmp.Or(CheckPermission(call, api.Do.GetCounts.Permission), CheckPermission(call, api.Do.ListConnections.Permission),
-		CheckPermission(call, api.Do.GetHealth.Permission))
+	return cmp.Or(CheckPermission(call, api.Do.GetCounts.Spec.Permission), CheckPermission(call, api.Do.ListConnections.Spec.Permission),
+		CheckPermission(call, api.Do.GetHealth.Spec.Permission))
 }
 
 // organizationQuery is an api.OrganizationQuery, prepared for one caller and one view.

@@ -107,13 +107,13 @@ func (s *Service) listUsers(ctx context.Context, call api.Call, in api.UserQuery
 // checkUserQueryPermissions checks the parameters that reveal more than the users themselves.
 func checkUserQueryPermissions(call api.Call, in *api.UserQuery) (err error) {
 	if in.LastSignIn || isOrderedByLastSignIn(in.Order) {
-		err = CheckPermission(call, api.Do.ListSignIns.Permission)
+		err = CheckPermission(call, api.Do.ListSignIns.Spec.Permission)
 	}
 	if err == nil && in.ExplainRoles {
-		err = CheckPermission(call, api.Do.GetUserAccess.Permission)
+		err = CheckPermission(call, api.Do.GetUserAccess.Spec.Permission)
 	}
 	if err == nil && in.Group != "" {
-		err = CheckPermission(call, api.Do.GetGroup.Permission)
+		err = CheckPermission(call, api.Do.GetGroup.Spec.Permission)
 	}
 	return err
 }
@@ -380,7 +380,7 @@ func (s *Service) getUser(ctx context.Context, call api.Call, _ api.None) (api.U
 func (s *Service) deleteUser(ctx context.Context, call api.Call, in api.UserDeletion) (api.None, error) {
 	method := directory.SyncDelete
 	if in.Erase {
-		if err := CheckPermission(call, api.Do.EraseUser.Permission); err != nil {
+		if err := CheckPermission(call, api.Do.EraseUser.Spec.Permission); err != nil {
 			return api.None{}, err
 		}
 		method = directory.SyncErase

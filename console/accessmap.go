@@ -11,7 +11,7 @@ import (
 )
 
 var accessMapPage = Page{
-	Path: "/access-map", Title: "Access map", Section: sectionTeams, File: "access-map", Requires: api.Do.ListGroups,
+	Path: "/access-map", Title: "Access map", Section: sectionTeams, File: "access-map", Requires: api.Do.ListGroups.Spec,
 	Guide: "docs/customers/teams.md#check-who-has-access",
 	Show:  showAccessMap,
 }

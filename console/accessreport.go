@@ -4,7 +4,7 @@ import "domicile/internal/api"
 
 // AccessReportPage offers the access report. The signed report is served at the page's path plus ".zip".
 var AccessReportPage = Page{
-	Path: "/access-report", Title: "Access report", Section: sectionUsers, File: "access-report", Requires: api.Do.SaveAccessReport,
+	Path: "/access-report", Title: "Access report", Section: sectionUsers, File: "access-report", Requires: api.Do.SaveAccessReport.Spec,
 	Guide: "docs/customers/access-review.md",
 	Tasks: []Task{
 		{anyCaller{}, "Review who has access: auditor, quarterly, recertification, evidence, CSV, past date, last sign-in, SOC 2, ISO 27001"},

@@ -9,16 +9,16 @@ import (
 const agentsPath = "/agents"
 
 var agentsPage = Page{
-	Path: agentsPath, Title: "Agents", Section: sectionUsers, File: "agents", Requires: api.Do.ListAgents, Show: showAgents,
+	Path: agentsPath, Title: "Agents", Section: sectionUsers, File: "agents", Requires: api.Do.ListAgents.Spec, Show: showAgents,
 	Guide: "docs/customers/agents.md",
 	Actions: map[string]Button{
-		"revoke-agent": {api.Do.RevokeAgent, revokeAgent},
-		"forbid":       {api.Do.ForbidAgentApplication, forbidAgentApplication},
+		"revoke-agent": {api.Do.RevokeAgent.Spec, revokeAgent},
+		"forbid":       {api.Do.ForbidAgentApplication.Spec, forbidAgentApplication},
 		"allow": newButton(api.Do.AllowAgentApplication,
 			Result{Text: "Agents can connect through the application again."}, "application"),
-		"save": {api.Do.UpdateOrganization, withConfirmationIfAgentsEnd(newFormAction(api.Do.UpdateOrganization, Result{Text: "Saved."}))},
+		"save": {api.Do.UpdateOrganization.Spec, withConfirmationIfAgentsEnd(newFormAction(api.Do.UpdateOrganization, Result{Text: "Saved."}))},
 	},
-	Tasks:      []Task{{api.Do.RevokeAgent, "Revoke or forbid an agent: MCP, AI assistant, connected apps, consent"}},
+	Tasks:      []Task{{api.Do.RevokeAgent.Spec, "Revoke or forbid an agent: MCP, AI assistant, connected apps, consent"}},
 	IsRelevant: offersAgents,
 }
 

@@ -11,18 +11,18 @@ import (
 
 var apiPages = []Page{
 	{
-		Path: "/apis", Title: "APIs", Section: sectionApplications, File: "apis", Requires: api.Do.ListAPIs,
+		Path: "/apis", Title: "APIs", Section: sectionApplications, File: "apis", Requires: api.Do.ListAPIs.Spec,
 		Guide: "docs/apps/apis.md",
-		Show:  showAPIs, Actions: map[string]Button{"create": {api.Do.CreateAPI, createAPI}},
+		Show:  showAPIs, Actions: map[string]Button{"create": {api.Do.CreateAPI.Spec, createAPI}},
 	},
 	{
 		Path: "/apis/:id", Title: "API", Parent: "/apis", File: "api",
 		Guide:    "docs/apps/apis.md",
-		Requires: api.Do.GetAPI, Show: showAPI, Actions: map[string]Button{
-			"save":   {api.Do.UpdateAPI, saveAPI},
-			"rotate": {api.Do.RotateAPISecret, rotateAPISecret},
+		Requires: api.Do.GetAPI.Spec, Show: showAPI, Actions: map[string]Button{
+			"save":   {api.Do.UpdateAPI.Spec, saveAPI},
+			"rotate": {api.Do.RotateAPISecret.Spec, rotateAPISecret},
 			"finish": newButton(api.Do.FinishAPIRotation, Result{Text: "The previous secret is no longer valid."}),
-			"delete": {api.Do.DeleteAPI, withImpact(countLosingAPI, withConfirmation(deleteAPIPrompt,
+			"delete": {api.Do.DeleteAPI.Spec, withImpact(countLosingAPI, withConfirmation(deleteAPIPrompt,
 				newButtonAction(api.Do.DeleteAPI, Result{Text: "The API was deleted.", Redirect: "/apis"})))},
 		},
 		Name: nameFrom(api.Do.GetAPI, func(_ *Request, a api.API) string { return a.Name }),

@@ -8,22 +8,22 @@ import (
 
 var applicationPages = []Page{
 	{
-		Path: "/applications", Title: "Applications", Section: sectionApplications, File: "applications", Requires: api.Do.ListApplications,
+		Path: "/applications", Title: "Applications", Section: sectionApplications, File: "applications", Requires: api.Do.ListApplications.Spec,
 		Guide: "docs/apps/applications.md",
 		Show:  showApplications, Actions: map[string]Button{
-			"create": {api.Do.CreateApplication, withAllErrors(createApplication)},
+			"create": {api.Do.CreateApplication.Spec, withAllErrors(createApplication)},
 		},
 	},
 	{
 		Path: "/applications/:id", Title: "Application", Parent: "/applications", File: "application",
 		Guide:    "docs/apps/applications.md",
-		Requires: api.Do.GetApplication, Show: showApplication, Actions: map[string]Button{
-			"save": {api.Do.UpdateApplication, withConfirmationIfAgentsEnd(withAllErrors(
+		Requires: api.Do.GetApplication.Spec, Show: showApplication, Actions: map[string]Button{
+			"save": {api.Do.UpdateApplication.Spec, withConfirmationIfAgentsEnd(withAllErrors(
 				newFormAction(api.Do.UpdateApplication, Result{Text: "The application was updated."})))},
-			"rotate": {api.Do.RotateApplicationSecret, rotateApplicationSecret},
+			"rotate": {api.Do.RotateApplicationSecret.Spec, rotateApplicationSecret},
 			"finish": newButton(api.Do.FinishApplicationRotation,
 				Result{Text: "The previous secret is no longer valid."}),
-			"delete": {api.Do.DeleteApplication, withImpact(countLosingApplication, withConfirmation(deleteApplicationPrompt,
+			"delete": {api.Do.DeleteApplication.Spec, withImpact(countLosingApplication, withConfirmation(deleteApplicationPrompt,
 				newButtonAction(api.Do.DeleteApplication, Result{Text: "The application was deleted.", Redirect: "/applications"})))},
 		},
 		Name: nameFrom(api.Do.GetApplication, func(_ *Request, a api.Application) string { return a.Name }),

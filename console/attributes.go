@@ -10,12 +10,12 @@ import (
 
 var attributePages = []Page{
 	{
-		Path: "/attributes", Title: "Attributes", Section: sectionSync, File: "attributes", Requires: api.Do.ListAttributes,
+		Path: "/attributes", Title: "Attributes", Section: sectionSync, File: "attributes", Requires: api.Do.ListAttributes.Spec,
 		Guide: "docs/customers/personal-data.md#withhold-an-attribute",
 		Show:  showAttributes, Actions: map[string]Button{
-			"withhold": {api.Do.UpdateOrganization, newWithholdAttributeAction(true, "This attribute is now withheld.",
+			"withhold": {api.Do.UpdateOrganization.Spec, newWithholdAttributeAction(true, "This attribute is now withheld.",
 				"All custom attributes are now withheld.")},
-			"release": {api.Do.UpdateOrganization, newWithholdAttributeAction(false, "This attribute is no longer withheld.",
+			"release": {api.Do.UpdateOrganization.Spec, newWithholdAttributeAction(false, "This attribute is no longer withheld.",
 				"Custom attributes are no longer withheld by default. You can still withhold them individually.")},
 		},
 	},

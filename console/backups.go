@@ -12,9 +12,9 @@ import (
 
 var backupPages = []Page{
 	{
-		Path: "/backups", Title: "Backups", Section: sectionOverview, File: "backups", Requires: api.Do.ListBackups,
+		Path: "/backups", Title: "Backups", Section: sectionOverview, File: "backups", Requires: api.Do.ListBackups.Spec,
 		Guide: "docs/operate/backup.md",
-		Show:  showBackups, Actions: map[string]Button{"create": {api.Do.CreateBackup, takeBackup}},
+		Show:  showBackups, Actions: map[string]Button{"create": {api.Do.CreateBackup.Spec, takeBackup}},
 	},
 }
 

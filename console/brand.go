@@ -11,12 +11,12 @@ var brandPages = []Page{
 		Path: "/brand", Title: "Brand", Section: sectionSettings, File: "brand", Requires: forStaff(api.Do.GetBrand.Spec),
 		Guide: "docs/customers/brand.md",
 		Show:  showBrand, Actions: map[string]Button{
-			"save":        {api.Do.UpdateBrand, saveBrand},
-			"remove-logo": {api.Do.UpdateBrand, removeLogo},
-			"remove": {api.Do.DeleteBrand, withConfirmation(removeBrandPrompt,
+			"save":        {api.Do.UpdateBrand.Spec, saveBrand},
+			"remove-logo": {api.Do.UpdateBrand.Spec, removeLogo},
+			"remove": {api.Do.DeleteBrand.Spec, withConfirmation(removeBrandPrompt,
 				newButtonAction(api.Do.DeleteBrand, Result{Text: "The brand was removed."}))},
 		},
-		Tasks: []Task{{api.Do.UpdateBrand, "Change the logo and colors: branding, sign-in page"}},
+		Tasks: []Task{{api.Do.UpdateBrand.Spec, "Change the logo and colors: branding, sign-in page"}},
 	},
 }
 

@@ -28,27 +28,27 @@ var (
 		Text: "The users will sign in through your identity provider instead of using a passkey or an emailed code. " +
 			"You will no longer be able to edit their names, email addresses or groups here. " +
 			"Anyone without an account at the identity provider will lose access. You can undo this action.",
-		list: userBulkList, requires: api.Do.ConvertUsers, done: "%d users are now managed by your identity provider.",
+		list: userBulkList, requires: api.Do.ConvertUsers.Spec, done: "%d users are now managed by your identity provider.",
 		spareCaller: true, apply: func(req *Request, id string) error { return req.convertUser(id, "scim") },
 	}
 	manageManually = bulkAction{
 		Title: "Manage %d users manually?", Button: "Manage manually",
 		Text: "Your identity provider will no longer update or deactivate these users. " +
 			"They keep their current access as manual assignments.",
-		list: userBulkList, requires: api.Do.ConvertUsers,
+		list: userBulkList, requires: api.Do.ConvertUsers.Spec,
 		done:  "%d users are now managed manually. Their access has not changed.",
 		apply: func(req *Request, id string) error { return req.convertUser(id, "invited") },
 	}
 	activateUsers = bulkAction{
 		Title: "Activate %d users?", Button: "Activate",
 		Text: "Activated users can sign in, and their roles and teams apply again.",
-		list: userBulkList, requires: api.Do.UpdateUser, done: "%d users are now active.",
+		list: userBulkList, requires: api.Do.UpdateUser.Spec, done: "%d users are now active.",
 		skipManaged: true, apply: (*Request).activateUser,
 	}
 	blockUsers = bulkAction{
 		Title: "Block %d users?", Button: "Block access", Destructive: true,
 		Text: "Blocked users are signed out and cannot sign in, whatever your identity provider sends. Directory sync keeps updating them, and their roles and teams are kept for when you unblock them.",
-		list: userBulkList, requires: api.Do.BlockUser, done: "%d users are now blocked.", revokes: true,
+		list: userBulkList, requires: api.Do.BlockUser.Spec, done: "%d users are now blocked.", revokes: true,
 		spareCaller: true, apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.BlockUser, api.None{}, id)
 			return err
@@ -57,13 +57,13 @@ var (
 	deactivateUsers = bulkAction{
 		Title: "Deactivate %d users?", Button: "Deactivate", Destructive: true,
 		Text: "Deactivated users are signed out and cannot sign in. Their roles and teams are kept for when you activate them.",
-		list: userBulkList, requires: api.Do.UpdateUser, done: "%d users are now deactivated.", revokes: true,
+		list: userBulkList, requires: api.Do.UpdateUser.Spec, done: "%d users are now deactivated.", revokes: true,
 		spareCaller: true, skipManaged: true, apply: func(req *Request, id string) error { return req.setUserActive(id, false) },
 	}
 	signOutUsers = bulkAction{
 		Title: "End the sessions of %d users?", Button: "End sessions", Destructive: true,
 		Text: "The users are signed out of all applications. They can sign in again.",
-		list: userBulkList, requires: api.Do.EndUserSessions, done: "%d users were signed out.", revokes: true,
+		list: userBulkList, requires: api.Do.EndUserSessions.Spec, done: "%d users were signed out.", revokes: true,
 		spareCaller: true, apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.EndUserSessions, api.None{}, id)
 			return err
@@ -72,7 +72,7 @@ var (
 	resendInvitations = bulkAction{
 		Title: "Resend the invitations of %d users?", Button: "Resend invitations",
 		Text: "Each user whose invitation is pending gets an email with a new link.",
-		list: userBulkList, requires: api.Do.SendInvitation, done: "%d invitations were resent.",
+		list: userBulkList, requires: api.Do.SendInvitation.Spec, done: "%d invitations were resent.",
 		apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.SendInvitation, api.InvitationAgain{}, id)
 			return err
@@ -81,7 +81,7 @@ var (
 	deleteUsers = bulkAction{
 		Title: "Remove %d users?", Button: "Remove", Destructive: true,
 		Text: "The users immediately lose all access. You can restore them later.",
-		list: userBulkList, requires: api.Do.DeleteUser, done: "%d users were removed.", revokes: true, undoPath: "/restore",
+		list: userBulkList, requires: api.Do.DeleteUser.Spec, done: "%d users were removed.", revokes: true, undoPath: "/restore",
 		spareCaller: true, skipManaged: true, apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.DeleteUser, api.UserDeletion{}, id)
 			return err
@@ -128,7 +128,7 @@ func addUsersToTeam(req *Request) (Result, error) {
 	page, err := bulkAction{
 		Title: "Add %d users to a team?", Button: "Add to the team", AsksForTeam: true,
 		Text: "The users become members of the team. Users who are already in the team keep their role.",
-		list: userBulkList, requires: api.Do.PutTeamMember, done: "%d users are now in the team.",
+		list: userBulkList, requires: api.Do.PutTeamMember.Spec, done: "%d users are now in the team.",
 	}.newPage(req)
 	if err != nil {
 		return Result{}, err

@@ -15,8 +15,8 @@ const (
 
 var changedGroupsPage = Page{
 	Path: changedGroupsPath, Title: "Groups with another external ID", Parent: "/rules", File: "changed-groups",
-	Requires: api.Do.ListChangedGroups, Guide: changedGroupsGuide, Show: showChangedGroups,
-	Actions: map[string]Button{"confirm": {api.Do.ConfirmChangedGroups, confirmChangedGroups}},
+	Requires: api.Do.ListChangedGroups.Spec, Guide: changedGroupsGuide, Show: showChangedGroups,
+	Actions: map[string]Button{"confirm": {api.Do.ConfirmChangedGroups.Spec, confirmChangedGroups}},
 }
 
 // changedGroupsData is the template data for the page that lists the mapped groups whose external ID has changed.

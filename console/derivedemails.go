@@ -12,13 +12,13 @@ const (
 var derivedEmailPages = []Page{
 	{
 		Path: derivedEmailsPath, Title: "Derived email addresses", Parent: "/attributes", File: "derived-emails",
-		Requires: api.Do.PreviewDerivedEmails, Guide: derivedEmailsGuide,
+		Requires: api.Do.PreviewDerivedEmails.Spec, Guide: derivedEmailsGuide,
 		Tasks: []Task{
-			{api.Do.UpdateOrganization, "Give applications an address for users without a mailbox: email, missing, work address, user name, UPN"},
+			{api.Do.UpdateOrganization.Spec, "Give applications an address for users without a mailbox: email, missing, work address, user name, UPN"},
 		},
 		Show: showDerivedEmails, Actions: map[string]Button{
-			"turn-on":  {api.Do.UpdateOrganization, newDeriveEmailsAction(true, "Applications now get derived email addresses.")},
-			"turn-off": {api.Do.UpdateOrganization, newDeriveEmailsAction(false, "Applications no longer get derived email addresses.")},
+			"turn-on":  {api.Do.UpdateOrganization.Spec, newDeriveEmailsAction(true, "Applications now get derived email addresses.")},
+			"turn-off": {api.Do.UpdateOrganization.Spec, newDeriveEmailsAction(false, "Applications no longer get derived email addresses.")},
 		},
 	},
 }

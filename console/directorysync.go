@@ -12,22 +12,22 @@ var directorySyncPages = []Page{
 	{
 		Path: "/directory-sync", Title: "Directory sync", Section: sectionSync, File: "directory-sync",
 		Guide:    "docs/customers/directory-sync.md",
-		Requires: api.Do.ListScimTokens, Show: showDirectorySync, Actions: map[string]Button{
-			"request":      {api.Do.RequestDirectorySync, requestDirectorySync},
-			"activate":     {api.Do.ActivateDirectorySync, activateDirectorySync},
+		Requires: api.Do.ListScimTokens.Spec, Show: showDirectorySync, Actions: map[string]Button{
+			"request":      {api.Do.RequestDirectorySync.Spec, requestDirectorySync},
+			"activate":     {api.Do.ActivateDirectorySync.Spec, activateDirectorySync},
 			"withdraw":     newButton(api.Do.WithdrawDirectorySync, Result{Text: "The request was withdrawn."}),
-			"create-token": {api.Do.CreateScimToken, createSCIMToken},
-			"revoke-token": {api.Do.RevokeScimToken, revokeSCIMToken},
-			"retire":       {api.Do.RetireScimCredential, retireSCIMCredential},
+			"create-token": {api.Do.CreateScimToken.Spec, createSCIMToken},
+			"revoke-token": {api.Do.RevokeScimToken.Spec, revokeSCIMToken},
+			"retire":       {api.Do.RetireScimCredential.Spec, retireSCIMCredential},
 			"approve": newFormButton(api.Do.ApproveDirectorySync, Result{
 				Text: "Directory sync was approved. An owner can now enable it.",
 			}),
 			"return": newFormButton(api.Do.ReturnDirectorySync, Result{Text: "The request was returned to the owner."}),
-			"pause":  {api.Do.UpdateOrganization, pauseSync},
-			"resume": {api.Do.UpdateOrganization, resumeSync},
+			"pause":  {api.Do.UpdateOrganization.Spec, pauseSync},
+			"resume": {api.Do.UpdateOrganization.Spec, resumeSync},
 		},
 		Tasks: []Task{
-			{api.Do.CreateScimToken, "Create or revoke a SCIM token: tokens, provisioning, credentials, rotate, expired, OAuth client, base URL"},
+			{api.Do.CreateScimToken.Spec, "Create or revoke a SCIM token: tokens, provisioning, credentials, rotate, expired, OAuth client, base URL"},
 		},
 	},
 	scimClientsPage,

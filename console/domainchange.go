@@ -8,8 +8,8 @@ import (
 
 var domainChangePage = Page{
 	Path: "/change-domain", Title: "Move users to another domain", Parent: "/domains", File: "change-domain",
-	Requires: api.Do.MoveUsersToDomain, APICall: api.Do.ListDomains, Guide: "docs/customers/change-domain.md",
-	Show: showDomainChange, Actions: map[string]Button{"move": {api.Do.MoveUsersToDomain, moveUsersToDomain}},
+	Requires: api.Do.MoveUsersToDomain.Spec, APICall: api.Do.ListDomains.Spec, Guide: "docs/customers/change-domain.md",
+	Show: showDomainChange, Actions: map[string]Button{"move": {api.Do.MoveUsersToDomain.Spec, moveUsersToDomain}},
 	Tasks: []Task{{anyCaller{}, "Move users to another domain: rebranding, merger, change email addresses"}},
 }
 

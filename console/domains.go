@@ -10,17 +10,17 @@ import (
 
 var domainPages = []Page{
 	{
-		Path: "/domains", Title: "Domains", Section: sectionSignIn, File: "domains", Requires: api.Do.ListDomains,
+		Path: "/domains", Title: "Domains", Section: sectionSignIn, File: "domains", Requires: api.Do.ListDomains.Spec,
 		Guide:             "docs/customers/domains.md",
 		CallsExternalHost: true, Show: showDomains, Actions: map[string]Button{
-			"claim":          {api.Do.ClaimDomain, claimDomain},
-			"verify":         {api.Do.VerifyDomain, verifyDomain},
-			"remove":         {api.Do.DeleteDomain, withImpact(countLostWithDomain, confirmDomainRemoval)},
-			"add-subdomains": {api.Do.AddSubdomains, addSubdomains},
+			"claim":          {api.Do.ClaimDomain.Spec, claimDomain},
+			"verify":         {api.Do.VerifyDomain.Spec, verifyDomain},
+			"remove":         {api.Do.DeleteDomain.Spec, withImpact(countLostWithDomain, confirmDomainRemoval)},
+			"add-subdomains": {api.Do.AddSubdomains.Spec, addSubdomains},
 		},
 		Tasks: []Task{
-			{api.Do.VerifyDomain, "Verify a domain: DNS, TXT record"},
-			{api.Do.AddSubdomains, "Add subdomains: countries, departments"},
+			{api.Do.VerifyDomain.Spec, "Verify a domain: DNS, TXT record"},
+			{api.Do.AddSubdomains.Spec, "Add subdomains: countries, departments"},
 		},
 	},
 	domainChangePage,

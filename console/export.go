@@ -17,7 +17,7 @@ import (
 
 // ExportPage offers all of an organization's data as a ZIP file, which is served at the page's path plus ".zip".
 var ExportPage = Page{
-	Path: "/export", Title: "Export", Section: sectionSettings, File: "export", Requires: withReceivedValues{api.Do.GetSnapshot},
+	Path: "/export", Title: "Export", Section: sectionSettings, File: "export", Requires: withReceivedValues{api.Do.GetSnapshot.Spec},
 	Guide: "docs/customers/personal-data.md#export-data",
 	Show:  func(req *Request) (any, error) { return req.URL("/export.zip"), nil },
 	Tasks: []Task{{anyCaller{}, "Download all data: ZIP, GDPR, portability"}},

@@ -172,13 +172,13 @@ func newGoogleRepairs(path string) map[string]Button {
 	deactivate.list = &bulkList{path: path, noneSelected: userBulkList.noneSelected, lookUp: userBulkList.lookUp}
 	return map[string]Button{
 		"run":        newButton(api.Do.RunGoogleSync, Result{Text: "The sync was requested."}),
-		"approve":    {api.Do.ApproveGooglePlan, approveGooglePlan},
+		"approve":    {api.Do.ApproveGooglePlan.Spec, approveGooglePlan},
 		"readmit":    newFormButton(api.Do.ReadmitGoogleUser, Result{Text: "The sync may now bring this user back."}),
-		"deselect":   {api.Do.UpdateGoogleSync, withConfirmation(deselectGroupPrompt, deselectGoogleGroup)},
-		"deactivate": {api.Do.UpdateUser, withGoogleRun(deactivate.run)},
-		"block": {api.Do.BlockUser, withGoogleRun(withStoppedKeys(withUserConfirmation(blockUserPrompt,
+		"deselect":   {api.Do.UpdateGoogleSync.Spec, withConfirmation(deselectGroupPrompt, deselectGoogleGroup)},
+		"deactivate": {api.Do.UpdateUser.Spec, withGoogleRun(deactivate.run)},
+		"block": {api.Do.BlockUser.Spec, withGoogleRun(withStoppedKeys(withUserConfirmation(blockUserPrompt,
 			newButtonAction(api.Do.BlockUser, Result{Text: "The user was blocked."}, "user"))))},
-		"delete-group": {api.Do.DeleteGroup, withGoogleRun(withImpact(countUsersLosingAccess, withConfirmation(confirmPrompt{
+		"delete-group": {api.Do.DeleteGroup.Spec, withGoogleRun(withImpact(countUsersLosingAccess, withConfirmation(confirmPrompt{
 			Title: "Delete the group %s?", Button: "Delete", Text: "Its members lose the teams and roles that it grants.",
 		}, newButtonAction(api.Do.DeleteGroup, Result{Text: "The group was deleted."}, "group"))))},
 	}

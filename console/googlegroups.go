@@ -29,10 +29,10 @@ const (
 var googleGroupsPage = Page{
 	Path: googleGroupsPath, Title: "Select users and groups", Parent: googleSyncPath, File: "google-groups",
 	Guide:    "docs/customers/google-sync.md#connect",
-	Requires: api.Do.UpdateGoogleSync, APICall: api.Do.ListGoogleGroups, CallsExternalHost: true, Show: showGoogleGroups,
+	Requires: api.Do.UpdateGoogleSync.Spec, APICall: api.Do.ListGoogleGroups.Spec, CallsExternalHost: true, Show: showGoogleGroups,
 	Actions: map[string]Button{
-		"search": {api.Do.UpdateGoogleSync, searchGoogleGroups},
-		"save":   {api.Do.UpdateGoogleSync, saveGoogleSelection},
+		"search": {api.Do.UpdateGoogleSync.Spec, searchGoogleGroups},
+		"save":   {api.Do.UpdateGoogleSync.Spec, saveGoogleSelection},
 	},
 }
 

@@ -26,7 +26,7 @@ const GoogleConnectedText = "Google Workspace is connected."
 var GoogleSyncPage = Page{
 	Path: googleSyncPath, Title: "Google Workspace", Section: sectionSync, File: "google-sync", IsRelevant: hasToDoWithGoogle,
 	Guide:    "docs/customers/google-sync.md",
-	Requires: api.Do.GetGoogleSync, CallsExternalHost: true,
+	Requires: api.Do.GetGoogleSync.Spec, CallsExternalHost: true,
 	Show:    func(req *Request) (any, error) { return loadGoogleFindings(req) },
 	Actions: newGoogleSyncActions(),
 }
@@ -34,7 +34,7 @@ var GoogleSyncPage = Page{
 func newGoogleSyncActions() map[string]Button {
 	actions := newGoogleRepairs(googleSyncPath)
 	actions["connect"] = Button{GoogleConsentOperation, connectGoogle}
-	actions["disconnect"] = Button{api.Do.DeleteGoogleSync, disconnectGoogle}
+	actions["disconnect"] = Button{api.Do.DeleteGoogleSync.Spec, disconnectGoogle}
 	return actions
 }
 
@@ -48,7 +48,7 @@ func disconnectGoogle(req *Request) (Result, error) {
 // GoogleConsentFailurePage says why a consent has failed. It has no route, because it is shown at the URL of the callback, where
 // the forms of another page would not work.
 var GoogleConsentFailurePage = Page{
-	Title: "Consent", Parent: googleSyncPath, File: "google-consent", Requires: api.Do.GetGoogleSync,
+	Title: "Consent", Parent: googleSyncPath, File: "google-consent", Requires: api.Do.GetGoogleSync.Spec,
 	Guide: "docs/customers/google-sync.md#connect",
 	Show:  func(*Request) (any, error) { return new(googleSyncData), nil },
 }

@@ -14,11 +14,11 @@ const (
 )
 
 var groupMovesPage = Page{
-	Path: groupMovesPath, Title: "Move teams to SCIM groups", Parent: "/rules", File: "group-moves", Requires: api.Do.MoveGroups,
-	Guide: groupMovesGuide, APICall: api.Do.ListGroupMoves, Show: showGroupMoves,
+	Path: groupMovesPath, Title: "Move teams to SCIM groups", Parent: "/rules", File: "group-moves", Requires: api.Do.MoveGroups.Spec,
+	Guide: groupMovesGuide, APICall: api.Do.ListGroupMoves.Spec, Show: showGroupMoves,
 	Actions: map[string]Button{
-		"review": {api.Do.MoveGroups, reviewGroupMoves},
-		"apply":  {api.Do.MoveGroups, applyGroupMoves},
+		"review": {api.Do.MoveGroups.Spec, reviewGroupMoves},
+		"apply":  {api.Do.MoveGroups.Spec, applyGroupMoves},
 	},
 }
 

@@ -8,11 +8,11 @@ import (
 
 var groupPages = []Page{
 	{
-		Path: "/groups", Title: "Groups", Section: sectionTeams, File: "groups", Requires: api.Do.ListGroups, Show: showGroups,
+		Path: "/groups", Title: "Groups", Section: sectionTeams, File: "groups", Requires: api.Do.ListGroups.Spec, Show: showGroups,
 		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
 	},
 	{
-		Path: "/groups/:id", Title: "Group", Parent: "/groups", File: "group", Requires: api.Do.GetGroup, Show: showGroup,
+		Path: "/groups/:id", Title: "Group", Parent: "/groups", File: "group", Requires: api.Do.GetGroup.Spec, Show: showGroup,
 		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
 		Name:  nameFrom(api.Do.GetGroup, func(_ *Request, g api.Group) string { return g.DisplayName }),
 	},

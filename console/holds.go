@@ -17,21 +17,21 @@ const holdsPath = "/held-sign-ins"
 
 var holdPages = []Page{
 	{
-		Path: holdsPath, Title: "Held sign-ins", Section: sectionUsers, File: "held-sign-ins", Requires: api.Do.ListHolds, Show: showHolds,
+		Path: holdsPath, Title: "Held sign-ins", Section: sectionUsers, File: "held-sign-ins", Requires: api.Do.ListHolds.Spec, Show: showHolds,
 		Guide: "docs/customers/held-sign-ins.md",
 		Actions: map[string]Button{
-			"answer-all": {api.Do.ResolveHolds, answerAllHolds},
-			"allow":      {api.Do.AllowAccount, allowAccount},
+			"answer-all": {api.Do.ResolveHolds.Spec, answerAllHolds},
+			"allow":      {api.Do.AllowAccount.Spec, allowAccount},
 		},
-		Tasks: []Task{{api.Do.ResolveHold, "Say whose account it is: rehire, duplicate, link, waiting"}},
+		Tasks: []Task{{api.Do.ResolveHold.Spec, "Say whose account it is: rehire, duplicate, link, waiting"}},
 	},
 	{
-		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold, Show: showHold,
+		Path: holdsPath + "/:id", Title: "Held sign-in", Parent: holdsPath, File: "held-sign-in", Requires: api.Do.GetHold.Spec, Show: showHold,
 		Guide: "docs/customers/held-sign-ins.md",
 		Actions: map[string]Button{
-			"same-person":      {api.Do.ResolveHold, answerSamePerson},
-			"different-person": {api.Do.ResolveHold, answerDifferentPerson},
-			"refuse":           {api.Do.ResolveHold, refuseAccount},
+			"same-person":      {api.Do.ResolveHold.Spec, answerSamePerson},
+			"different-person": {api.Do.ResolveHold.Spec, answerDifferentPerson},
+			"refuse":           {api.Do.ResolveHold.Spec, refuseAccount},
 		},
 		Name: nameHold,
 	},

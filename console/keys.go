@@ -9,32 +9,32 @@ import (
 
 var keyPages = []Page{
 	{
-		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListOrganizationKeys,
+		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListOrganizationKeys.Spec,
 		Guide: "docs/customers/api-keys.md",
 		Show:  showOrganizationKeys, Actions: map[string]Button{
-			"create":         {api.Do.CreateOrganizationKey, newKeyAction(api.Do.CreateOrganizationKey)},
-			"revoke":         {api.Do.RevokeOrganizationKey, newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey)},
-			"adopt":          {api.Do.AdoptOrganizationKey, adoptKey},
-			"link":           {api.Do.CreateSetupLink, createSetupLink},
-			"revoke-link":    {api.Do.RevokeSetupLink, revokeSetupLink},
-			"create-token":   {api.Do.CreateScimToken, createSCIMToken},
-			"revoke-token":   {api.Do.RevokeScimToken, revokeSCIMToken},
-			"create-machine": {api.Do.CreateMachineClient, createMachineClient},
-			"revoke-machine": {api.Do.RevokeMachineClient, revokeMachineClient},
+			"create":         {api.Do.CreateOrganizationKey.Spec, newKeyAction(api.Do.CreateOrganizationKey)},
+			"revoke":         {api.Do.RevokeOrganizationKey.Spec, newRevokeKeyConfirmation(api.Do.ListOrganizationKeyDescendants, api.Do.RevokeOrganizationKey)},
+			"adopt":          {api.Do.AdoptOrganizationKey.Spec, adoptKey},
+			"link":           {api.Do.CreateSetupLink.Spec, createSetupLink},
+			"revoke-link":    {api.Do.RevokeSetupLink.Spec, revokeSetupLink},
+			"create-token":   {api.Do.CreateScimToken.Spec, createSCIMToken},
+			"revoke-token":   {api.Do.RevokeScimToken.Spec, revokeSCIMToken},
+			"create-machine": {api.Do.CreateMachineClient.Spec, createMachineClient},
+			"revoke-machine": {api.Do.RevokeMachineClient.Spec, revokeMachineClient},
 		},
-		Tasks: []Task{{api.Do.CreateOrganizationKey, "Create, adopt or revoke an API key: keys, tokens, credentials, stopped"}},
+		Tasks: []Task{{api.Do.CreateOrganizationKey.Spec, "Create, adopt or revoke an API key: keys, tokens, credentials, stopped"}},
 	},
 }
 
 var regionKeyPages = []Page{
 	{
-		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListKeys, Show: showRegionKeys,
+		Path: "/keys", Title: "API keys", Section: sectionSettings, File: "keys", Requires: api.Do.ListKeys.Spec, Show: showRegionKeys,
 		Guide: "docs/reference/api.md#api-keys",
 		Actions: map[string]Button{
-			"create": {api.Do.CreateKey, newKeyAction(api.Do.CreateKey)},
-			"revoke": {api.Do.RevokeKey, newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey)},
+			"create": {api.Do.CreateKey.Spec, newKeyAction(api.Do.CreateKey)},
+			"revoke": {api.Do.RevokeKey.Spec, newRevokeKeyConfirmation(api.Do.ListKeyDescendants, api.Do.RevokeKey)},
 		},
-		Tasks: []Task{{api.Do.CreateKey, "Create or revoke an API key: keys, tokens, credentials"}},
+		Tasks: []Task{{api.Do.CreateKey.Spec, "Create or revoke an API key: keys, tokens, credentials"}},
 	},
 }
 

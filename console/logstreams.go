@@ -10,10 +10,10 @@ import (
 
 // logStreamPages lists and creates log streams. A stream is a webhook, and shares the webhook's page.
 var logStreamPages = []Page{{
-	Path: "/log-streams", Title: "Log streams", Section: sectionLogs, File: "log-streams", Requires: api.Do.ListWebhooks,
+	Path: "/log-streams", Title: "Log streams", Section: sectionLogs, File: "log-streams", Requires: api.Do.ListWebhooks.Spec,
 	Guide: "docs/customers/siem.md",
-	Show:  showLogStreams, Actions: map[string]Button{"create": {api.Do.CreateWebhook, createLogStream}},
-	Tasks: []Task{{api.Do.CreateWebhook, "Send logs to a SIEM: Splunk, Datadog, Microsoft Sentinel, audit log, sign-ins, stream"}},
+	Show:  showLogStreams, Actions: map[string]Button{"create": {api.Do.CreateWebhook.Spec, createLogStream}},
+	Tasks: []Task{{api.Do.CreateWebhook.Spec, "Send logs to a SIEM: Splunk, Datadog, Microsoft Sentinel, audit log, sign-ins, stream"}},
 }}
 
 func showLogStreams(req *Request) (any, error) {

@@ -33,13 +33,13 @@ func (p mappingPart) path() string {
 const mappingSettingsPath = "/rules/settings"
 
 var mappingSettingsPage = Page{
-	Path: mappingSettingsPath, Title: "Mode and safeguards", Parent: "/rules", File: "rules-settings", Requires: api.Do.GetAccess,
+	Path: mappingSettingsPath, Title: "Mode and safeguards", Parent: "/rules", File: "rules-settings", Requires: api.Do.GetAccess.Spec,
 	Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
 	Show:  showMappingSettings, Actions: map[string]Button{
-		"edit":   {api.Do.PutAccess, editMappings(showMappingSettings, "rules-settings")},
-		"review": {api.Do.PutAccess, reviewMappings},
+		"edit":   {api.Do.PutAccess.Spec, editMappings(showMappingSettings, "rules-settings")},
+		"review": {api.Do.PutAccess.Spec, reviewMappings},
 	},
-	Tasks: []Task{{api.Do.PutAccess, "Choose how groups become teams: mode, automatic, manual, on hold, safeguards"}},
+	Tasks: []Task{{api.Do.PutAccess.Spec, "Choose how groups become teams: mode, automatic, manual, on hold, safeguards"}},
 }
 
 func showMappingSettings(req *Request) (any, error) { return showMappingPart(req, partSettings) }

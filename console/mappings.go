@@ -17,22 +17,22 @@ import (
 // the draft between the steps. As a result, a partial change is never visible, and nodes do not have to store drafts.
 var mappingPages = []Page{
 	{
-		Path: "/rules", Title: "Group mappings", Section: sectionTeams, File: "rules", Requires: api.Do.GetAccess,
+		Path: "/rules", Title: "Group mappings", Section: sectionTeams, File: "rules", Requires: api.Do.GetAccess.Spec,
 		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
 		Show:  showMappings, Actions: map[string]Button{
-			"edit":      {api.Do.PutAccess, editMappings(showMappings, "rules")},
-			"review":    {api.Do.PutAccess, reviewMappings},
-			"take-over": {api.Do.TakeOverGroups, replaceDeletedGroups},
+			"edit":      {api.Do.PutAccess.Spec, editMappings(showMappings, "rules")},
+			"review":    {api.Do.PutAccess.Spec, reviewMappings},
+			"take-over": {api.Do.TakeOverGroups.Spec, replaceDeletedGroups},
 		},
-		Tasks: []Task{{api.Do.PutAccess, "Give a group a role or a team: map, rules, roles, administrator"}},
+		Tasks: []Task{{api.Do.PutAccess.Spec, "Give a group a role or a team: map, rules, roles, administrator"}},
 	},
 	mappingSettingsPage, mappingVersionsPage, accessMapPage, groupMovesPage, changedGroupsPage,
 	{
-		Path: "/rules/review", Title: "Review", Parent: "/rules", File: "review", Requires: api.Do.PutAccess, APICall: api.Do.PreviewAccess,
+		Path: "/rules/review", Title: "Review", Parent: "/rules", File: "review", Requires: api.Do.PutAccess.Spec, APICall: api.Do.PreviewAccess.Spec,
 		Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles",
 		Show:  showMappingReview, Actions: map[string]Button{
-			"review": {api.Do.PutAccess, reviewMappings},
-			"apply":  {api.Do.PutAccess, applyMappings},
+			"review": {api.Do.PutAccess.Spec, reviewMappings},
+			"apply":  {api.Do.PutAccess.Spec, applyMappings},
 		},
 	},
 }

@@ -3,7 +3,7 @@ package console
 import "domicile/internal/api"
 
 var mappingVersionsPage = Page{
-	Path: "/rules/versions", Title: "Previous versions", Parent: "/rules", File: "rules-versions", Requires: api.Do.ListAccessVersions,
+	Path: "/rules/versions", Title: "Previous versions", Parent: "/rules", File: "rules-versions", Requires: api.Do.ListAccessVersions.Spec,
 	Guide: "docs/customers/teams.md#map-groups-to-teams-and-roles", Show: showMappingVersions,
 }
 

@@ -34,7 +34,7 @@ type domainSetup struct {
 
 // loadDomainSetup returns nil if the caller may not read all of it.
 func loadDomainSetup(req *Request) (*domainSetup, error) {
-	for _, op := range []Operation{api.Do.ListConnections, api.Do.ListConnectionRequests} {
+	for _, op := range []Operation{api.Do.ListConnections.Spec, api.Do.ListConnectionRequests.Spec} {
 		if !op.Allows(req.Caller) {
 			return nil, nil
 		}

@@ -5,9 +5,9 @@ import "domicile/internal/api"
 var movePages = []Page{
 	{
 		Path: "/move", Title: "Hosting region", Section: sectionSettings, File: "move",
-		Requires: anyOf{api.Do.ConsentToMove, forStaff(api.Do.GetMove.Spec)},
+		Requires: anyOf{api.Do.ConsentToMove.Spec, forStaff(api.Do.GetMove.Spec)},
 		Guide:    "docs/customers/hosting-region.md",
-		APICall:  api.Do.GetMove, Show: showMove, Actions: map[string]Button{
+		APICall:  api.Do.GetMove.Spec, Show: showMove, Actions: map[string]Button{
 			"consent": newFormButton(api.Do.ConsentToMove, Result{Text: "You have consented to the move."}),
 			"cancel":  newButton(api.Do.CancelMove, Result{Text: "The move was canceled."}),
 		},

@@ -11,11 +11,11 @@ var organizationListPages = []Page{
 	{
 		Path: "/organizations", Title: "Organizations", Section: sectionOrganizations, File: "organizations",
 		Guide:    "docs/operate/support.md",
-		Requires: api.Do.ListOrganizations, Show: showOrganizations, Actions: map[string]Button{
-			"create":  {api.Do.CreateOrganization, createOrganization},
+		Requires: api.Do.ListOrganizations.Spec, Show: showOrganizations, Actions: map[string]Button{
+			"create":  {api.Do.CreateOrganization.Spec, createOrganization},
 			"suspend": suspendButton,
 			"resume":  resumeButton,
-			"plan":    {api.Do.UpdateOrganization, assignPlan},
+			"plan":    {api.Do.UpdateOrganization.Spec, assignPlan},
 		},
 	},
 }
@@ -35,7 +35,7 @@ type organizationList struct {
 func showOrganizations(req *Request) (any, error) {
 	req = req.withDefaultOrder(orderByName)
 	query := maps.Clone(req.Query)
-	hasStatus := req.mayRunAll(api.Do.GetCounts, api.Do.ListConnections, api.Do.GetHealth)
+	hasStatus := req.mayRunAll(api.Do.GetCounts.Spec, api.Do.ListConnections.Spec, api.Do.GetHealth.Spec)
 	query.Set("status", strconv.FormatBool(hasStatus))
 	page, err := runOpWithForm(req, api.Do.ListOrganizations, query)
 	list := organizationList{

@@ -13,13 +13,13 @@ var overviewPages = []Page{
 		Title:    "Overview",
 		Section:  sectionOverview,
 		File:     "overview",
-		Requires: api.Do.GetCounts,
+		Requires: api.Do.GetCounts.Spec,
 		Show:     showOverview,
 		Actions: map[string]Button{
 			"dismiss":        {anyCaller{}, dismissItem},
 			"suspend":        suspendButton,
 			"resume":         resumeButton,
-			actionRemoveKept: {api.Do.UpdateSAMLMetadata, removeKeptCertificates},
+			actionRemoveKept: {api.Do.UpdateSAMLMetadata.Spec, removeKeptCertificates},
 		},
 	},
 }

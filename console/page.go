@@ -233,12 +233,12 @@ func newFormAction[In, Out any](o api.Operation[In, Out], result Result, fields 
 
 // newButton returns a Button with the action of newButtonAction.
 func newButton[Out any](o api.Operation[api.None, Out], result Result, fields ...string) Button {
-	return Button{o, newButtonAction(o, result, fields...)}
+	return Button{o.Spec, newButtonAction(o, result, fields...)}
 }
 
 // newFormButton returns a Button with the action of newFormAction.
 func newFormButton[In, Out any](o api.Operation[In, Out], result Result, fields ...string) Button {
-	return Button{o, newFormAction(o, result, fields...)}
+	return Button{o.Spec, newFormAction(o, result, fields...)}
 }
 
 func (req *Request) collectResourceIDs(fields []string) []string {

@@ -11,13 +11,13 @@ import (
 
 var planPages = []Page{
 	{
-		Path: "/plans", Title: "Plans", Section: sectionOrganizations, File: "plans", Requires: api.Do.GetSettings,
+		Path: "/plans", Title: "Plans", Section: sectionOrganizations, File: "plans", Requires: api.Do.GetSettings.Spec,
 		Guide: "docs/operate/plans.md",
 		Show:  showRegionSettings, Actions: map[string]Button{
-			"create":  {api.Do.PutSettings, createPlan},
-			"save":    {api.Do.PutSettings, savePlan},
-			"default": {api.Do.PutSettings, makeDefaultPlan},
-			"delete":  {api.Do.PutSettings, withConfirmation(confirmDeletePlan, deletePlan)},
+			"create":  {api.Do.PutSettings.Spec, createPlan},
+			"save":    {api.Do.PutSettings.Spec, savePlan},
+			"default": {api.Do.PutSettings.Spec, makeDefaultPlan},
+			"delete":  {api.Do.PutSettings.Spec, withConfirmation(confirmDeletePlan, deletePlan)},
 		},
 	},
 }

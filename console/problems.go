@@ -77,15 +77,15 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		requires Operation
 		run      func() error
 	}{
-		{api.Do.ListHolds, l.checkHolds}, {api.Do.ListHolds, l.checkTwins}, {api.Do.ListUsers, l.checkTakeover},
-		{api.Do.ListDomains, l.checkDomains}, {api.Do.ListScimTokens, l.checkSCIMTokens},
-		{api.Do.ListScimClients, func() error { return l.checkSCIMSecrets(organization, &health) }},
-		{api.Do.ListLosses, l.checkRestoredAccess}, {api.Do.ListLosses, l.checkLosses},
-		{api.Do.ListWebhooks, func() error { return l.checkWebhooks(api.Do.ListWebhooks) }},
-		{api.Do.GetMove, l.checkMove}, {api.Do.ListConnectionRequests, l.checkConnectionRequests},
-		{api.Do.GetReplacement, l.checkReplacement}, {api.Do.ListOrganizationKeys, l.checkKeys}, {api.Do.ListUsers, l.checkInvitations},
-		{api.Do.ListBreakGlassAccounts, l.checkBreakGlassMarks},
-		{api.Do.ListChangedGroups, l.checkChangedGroups}, {api.Do.ListGroupMoves, l.checkGroupMoves},
+		{api.Do.ListHolds.Spec, l.checkHolds}, {api.Do.ListHolds.Spec, l.checkTwins}, {api.Do.ListUsers.Spec, l.checkTakeover},
+		{api.Do.ListDomains.Spec, l.checkDomains}, {api.Do.ListScimTokens.Spec, l.checkSCIMTokens},
+		{api.Do.ListScimClients.Spec, func() error { return l.checkSCIMSecrets(organization, &health) }},
+		{api.Do.ListLosses.Spec, l.checkRestoredAccess}, {api.Do.ListLosses.Spec, l.checkLosses},
+		{api.Do.ListWebhooks.Spec, func() error { return l.checkWebhooks(api.Do.ListWebhooks) }},
+		{api.Do.GetMove.Spec, l.checkMove}, {api.Do.ListConnectionRequests.Spec, l.checkConnectionRequests},
+		{api.Do.GetReplacement.Spec, l.checkReplacement}, {api.Do.ListOrganizationKeys.Spec, l.checkKeys}, {api.Do.ListUsers.Spec, l.checkInvitations},
+		{api.Do.ListBreakGlassAccounts.Spec, l.checkBreakGlassMarks},
+		{api.Do.ListChangedGroups.Spec, l.checkChangedGroups}, {api.Do.ListGroupMoves.Spec, l.checkGroupMoves},
 	} {
 		if check.requires.Allows(req.Caller) {
 			err = cmp.Or(err, check.run())

@@ -13,9 +13,9 @@ var recoveryPages = []Page{
 	{
 		Path: "/recovery", Title: "Restore from a backup", Section: sectionSettings, File: "recovery",
 		Guide:    "docs/customers/restore-access.md",
-		Requires: api.Do.RecoverOrganization, Show: showRecovery, Actions: map[string]Button{
-			"recover": {api.Do.RecoverOrganization, restoreOrganization},
-			"preview": {api.Do.PreviewRecovery, updateRecoveryPreview},
+		Requires: api.Do.RecoverOrganization.Spec, Show: showRecovery, Actions: map[string]Button{
+			"recover": {api.Do.RecoverOrganization.Spec, restoreOrganization},
+			"preview": {api.Do.PreviewRecovery.Spec, updateRecoveryPreview},
 		},
 	},
 }

@@ -26,20 +26,20 @@ var RegionPages = withSearchPage(OrganizationPages,
 
 var regionPages = []Page{
 	{
-		Path: "", Title: "Region", Section: sectionOverview, File: "region", Requires: api.Do.ListMembers,
+		Path: "", Title: "Region", Section: sectionOverview, File: "region", Requires: api.Do.ListMembers.Spec,
 		Guide: "docs/operate/nodes.md",
 		Show:  showRegion, Actions: map[string]Button{
 			"dismiss":   {anyCaller{}, dismissItem},
-			"lead":      {api.Do.TransferLeader, transferLeadership},
-			"remove":    {api.Do.RemoveMember, withConfirmation(confirmRemoveNode, removeNode)},
-			"allow":     {api.Do.AllowMember, allowNodeToRejoin},
-			"loud":      {api.Do.EndQuiet, withConfirmation(confirmEndQuiet, leaveQuietMode)},
-			"loud-drop": {api.Do.EndQuiet, withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode)},
+			"lead":      {api.Do.TransferLeader.Spec, transferLeadership},
+			"remove":    {api.Do.RemoveMember.Spec, withConfirmation(confirmRemoveNode, removeNode)},
+			"allow":     {api.Do.AllowMember.Spec, allowNodeToRejoin},
+			"loud":      {api.Do.EndQuiet.Spec, withConfirmation(confirmEndQuiet, leaveQuietMode)},
+			"loud-drop": {api.Do.EndQuiet.Spec, withConfirmation(confirmEndQuietAndDiscard, leaveQuietMode)},
 		},
 		Tasks: []Task{{anyCaller{}, "Check the nodes: cluster, health, leader, certificates, disks, quiet mode"}},
 	},
 	{
-		Path: "/failing", Title: "Failing organizations", Parent: "", File: "failing", Requires: api.Do.ListFailingOrganizations,
+		Path: "/failing", Title: "Failing organizations", Parent: "", File: "failing", Requires: api.Do.ListFailingOrganizations.Spec,
 		Guide: "docs/operate/support.md",
 		Show:  showFailingOrganizations,
 	},
@@ -47,7 +47,7 @@ var regionPages = []Page{
 
 var reviewListPages = []Page{
 	{
-		Path: "/reviews", Title: "Reviews", Section: sectionOrganizations, File: "reviews", Requires: api.Do.ReviewRequests,
+		Path: "/reviews", Title: "Reviews", Section: sectionOrganizations, File: "reviews", Requires: api.Do.ReviewRequests.Spec,
 		Guide: "docs/operate/review-connections.md",
 		Show:  showPendingReviews,
 	},
@@ -131,7 +131,7 @@ func showRegion(req *Request) (any, error) {
 		return nil, err
 	}
 	data.Failing, data.MoreFailing = len(failing.Organizations), failing.NextPageToken != ""
-	data.ChecksHealth = req.mayRunAll(api.Do.GetLastBackup, api.Do.ReviewRequests, api.Do.ListFailingOrganizations, api.Do.Region.ListWebhooks)
+	data.ChecksHealth = req.mayRunAll(api.Do.GetLastBackup.Spec, api.Do.ReviewRequests.Spec, api.Do.ListFailingOrganizations.Spec, api.Do.Region.ListWebhooks.Spec)
 	data.Attention, err = findRegionProblems(req, &data, failing)
 	return data, err
 }

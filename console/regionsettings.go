@@ -9,9 +9,9 @@ import (
 
 var regionSettingPages = []Page{
 	{
-		Path: "/settings", Title: "Settings", Section: sectionSettings, File: "region-settings", Requires: api.Do.GetSettings,
+		Path: "/settings", Title: "Settings", Section: sectionSettings, File: "region-settings", Requires: api.Do.GetSettings.Spec,
 		Guide: "docs/reference/settings.md",
-		Show:  showRegionSettings, Actions: map[string]Button{"save": {api.Do.PutSettings, saveRegionSettings}},
+		Show:  showRegionSettings, Actions: map[string]Button{"save": {api.Do.PutSettings.Spec, saveRegionSettings}},
 	},
 }
 

@@ -24,11 +24,11 @@ const (
 var replacePages = buildGuidedPages(Page{
 	Path: replacePath, Title: "Replace the identity provider", Parent: "/sign-in", File: "replace",
 	Guide:    "docs/customers/replace-provider.md",
-	Requires: api.Do.StartReplacement, APICall: api.Do.GetReplacement,
+	Requires: api.Do.StartReplacement.Spec, APICall: api.Do.GetReplacement.Spec,
 	Tasks: []Task{{anyCaller{}, "Replace the identity provider: move, migrate, migration, switch, change, Okta, Entra ID, leftovers"}},
 	Actions: map[string]Button{
-		"cancel": {api.Do.EndReplacement, cancelReplacement},
-		"finish": {api.Do.EndReplacement, finishReplacement},
+		"cancel": {api.Do.EndReplacement.Spec, cancelReplacement},
+		"finish": {api.Do.EndReplacement.Spec, finishReplacement},
 	},
 }, replaceSteps, loadReplaceFlow)
 
@@ -53,24 +53,24 @@ var replaceSteps = []setupStepDefinition{
 		ID: stepRevoke, Title: "Stop the old directory sync", File: "replace-revoke",
 		Text:     "Two identity providers would overwrite each other’s changes. Your users and groups stay as they are.",
 		Guide:    "docs/customers/replace-provider.md#hand-over-directory-sync",
-		Requires: api.Do.StartHandover, APICall: api.Do.ListScimTokens,
+		Requires: api.Do.StartHandover.Spec, APICall: api.Do.ListScimTokens.Spec,
 		Applies: (*setupState).handsOverDirectory, Done: (*setupState).HasHandoverStarted, Load: loadOldCredentials,
-		Actions: map[string]setupButton{"revoke": {api.Do.StartHandover, stopOldSync}},
+		Actions: map[string]setupButton{"revoke": {api.Do.StartHandover.Spec, stopOldSync}},
 	},
 	borrowStep("token", func(d *setupStepDefinition) {
 		d.Title, d.Text = "Create the new SCIM token", "With this token, the new identity provider takes over your users and groups."
-		d.Requires, d.Applies, d.Done = api.Do.StartHandover, (*setupState).handsOverToSCIM, (*setupState).hasNewCredential
+		d.Requires, d.Applies, d.Done = api.Do.StartHandover.Spec, (*setupState).handsOverToSCIM, (*setupState).hasNewCredential
 		d.Actions = map[string]setupButton{
-			"request":      {api.Do.RequestDirectorySync, inSetup(requestDirectorySync)},
-			"activate":     {api.Do.ActivateDirectorySync, inSetup(activateDirectorySync)},
-			"create-token": {api.Do.CreateScimToken, createReplacementToken},
+			"request":      {api.Do.RequestDirectorySync.Spec, inSetup(requestDirectorySync)},
+			"activate":     {api.Do.ActivateDirectorySync.Spec, inSetup(activateDirectorySync)},
+			"create-token": {api.Do.CreateScimToken.Spec, createReplacementToken},
 		}
 	}),
 	{
 		ID: stepGoogle, Title: "Connect Google Workspace", File: "replace-google",
 		Text:     "A Google administrator lets us read your users and groups, so that users who leave are deactivated.",
 		Guide:    "docs/customers/replace-provider.md#other-kinds-of-directories",
-		Requires: api.Do.StartHandover, APICall: api.Do.GetGoogleSync,
+		Requires: api.Do.StartHandover.Spec, APICall: api.Do.GetGoogleSync.Spec,
 		Applies: (*setupState).handsOverToGoogle,
 		Done:    func(s *setupState) bool { return s.HasHandoverStarted() && s.hasGoogleStarted() },
 	},
@@ -78,7 +78,7 @@ var replaceSteps = []setupStepDefinition{
 		ID: stepLeftovers, Title: "Review the leftovers", File: "replace-leftovers",
 		Text:     "The new identity provider has not looked up or changed these, so it would never remove them. Nothing is removed unless you select it.",
 		Guide:    "docs/customers/replace-provider.md#review-the-leftovers",
-		Requires: api.Do.ListLeftovers,
+		Requires: api.Do.ListLeftovers.Spec,
 		Applies:  (*setupState).handsOverToSCIM, Load: loadLeftovers, Actions: leftoverActions,
 		Done: func(*setupState) bool { return false }, // Only the owner knows when, and then finishes the task.
 	},
@@ -87,7 +87,7 @@ var replaceSteps = []setupStepDefinition{
 // borrowStep returns a changed copy of a step of the setup. A setup link may take the original, but not the copy.
 func borrowStep(id string, change func(*setupStepDefinition)) setupStepDefinition {
 	step := *findFirstMatch(setupSteps, func(d setupStepDefinition) bool { return d.ID == id })
-	step.Requires, step.APICall = api.Do.StartReplacement, cmp.Or(step.APICall, step.Requires)
+	step.Requires, step.APICall = api.Do.StartReplacement.Spec, cmp.Or(step.APICall, step.Requires)
 	change(&step)
 	return step
 }

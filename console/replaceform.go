@@ -12,7 +12,7 @@ import (
 func useReplacementForm(step *setupStepDefinition) {
 	step.Load = func(req *Request, f *setupFlow) (any, error) { return loadReplacementForm(req, f) }
 	if step.Actions != nil {
-		step.Actions = map[string]setupButton{"save": {api.Do.StartReplacement, saveReplacement}}
+		step.Actions = map[string]setupButton{"save": {api.Do.StartReplacement.Spec, saveReplacement}}
 	}
 }
 

@@ -17,9 +17,9 @@ const (
 )
 
 var leftoverActions = map[string]setupButton{
-	"remove": {api.Do.RemoveLeftover, inSetup(withUndo(withImpact(countRemovedAccess, removeLeftovers.run)))},
-	"move":   {api.Do.MoveLeftoverMappings, inSetup(withImpact(countChangedAccess, moveLeftoverMappings))},
-	"finish": {api.Do.EndReplacement, inSetup(finishReplacement)},
+	"remove": {api.Do.RemoveLeftover.Spec, inSetup(withUndo(withImpact(countRemovedAccess, removeLeftovers.run)))},
+	"move":   {api.Do.MoveLeftoverMappings.Spec, inSetup(withImpact(countChangedAccess, moveLeftoverMappings))},
+	"finish": {api.Do.EndReplacement.Spec, inSetup(finishReplacement)},
 }
 
 // leftoverList is the data for the step that lists the leftovers.
@@ -94,7 +94,7 @@ var removeLeftovers = bulkAction{
 		path: leftoversPath, lookUp: lookUpLeftover,
 		noneSelected: func() error { return directory.Errorf(directory.KindInvalid, "", "select at least one row") },
 	},
-	requires: api.Do.RemoveLeftover, done: "%d leftovers were removed.",
+	requires: api.Do.RemoveLeftover.Spec, done: "%d leftovers were removed.",
 	apply: func(req *Request, id string) error {
 		_, err := runOp(req, api.Do.RemoveLeftover, api.None{}, id)
 		return err

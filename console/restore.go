@@ -9,28 +9,28 @@ import (
 
 var restorePages = []Page{
 	{
-		Path: "/restore", Title: "Restore", Section: sectionUsers, File: "restore", Requires: api.Do.ListDeletedUsers,
+		Path: "/restore", Title: "Restore", Section: sectionUsers, File: "restore", Requires: api.Do.ListDeletedUsers.Spec,
 		Guide: "docs/customers/restore-access.md",
 		Show:  showRestorePage, Actions: map[string]Button{
-			"restore":          {api.Do.RestoreUser, restoreUser},
-			"restore-selected": {api.Do.RestoreUser, restoreUsers.run},
-			"erase":            {api.Do.EraseUser, eraseUser},
+			"restore":          {api.Do.RestoreUser.Spec, restoreUser},
+			"restore-selected": {api.Do.RestoreUser.Spec, restoreUsers.run},
+			"erase":            {api.Do.EraseUser.Spec, eraseUser},
 		},
 		Tasks: []Task{
-			{api.Do.RestoreUser, "Restore deleted users or lost access: undo, mistake, recover"},
-			{api.Do.EraseUser, "Erase a deleted user: GDPR, privacy, erasure"},
+			{api.Do.RestoreUser.Spec, "Restore deleted users or lost access: undo, mistake, recover"},
+			{api.Do.EraseUser.Spec, "Erase a deleted user: GDPR, privacy, erasure"},
 		},
 	},
 	{
-		Path: "/restore/:id", Title: "Lost access", Parent: "/restore", File: "loss", Requires: api.Do.GetLoss, Show: showLoss,
+		Path: "/restore/:id", Title: "Lost access", Parent: "/restore", File: "loss", Requires: api.Do.GetLoss.Spec, Show: showLoss,
 		Guide: "docs/customers/restore-access.md",
 		Actions: map[string]Button{
-			"restore":      {api.Do.RestoreLoss, requireSelection("users", restoreLoss)},
-			"restore-step": {api.Do.RestoreLoss, restoreLoss},
-			"restore-all":  {api.Do.RestoreLoss, forAllUsers(restoreLoss)},
-			"extend":       {api.Do.ExtendLossRestoration, extendRestoredAccess},
-			"make-manual":  {api.Do.MakeLossRestorationManual, makeRestoredAccessManual},
-			"end":          {api.Do.EndLossRestoration, removeRestoredAccess},
+			"restore":      {api.Do.RestoreLoss.Spec, requireSelection("users", restoreLoss)},
+			"restore-step": {api.Do.RestoreLoss.Spec, restoreLoss},
+			"restore-all":  {api.Do.RestoreLoss.Spec, forAllUsers(restoreLoss)},
+			"extend":       {api.Do.ExtendLossRestoration.Spec, extendRestoredAccess},
+			"make-manual":  {api.Do.MakeLossRestorationManual.Spec, makeRestoredAccessManual},
+			"end":          {api.Do.EndLossRestoration.Spec, removeRestoredAccess},
 		},
 		Name: nameFrom(api.Do.GetLoss, func(req *Request, l api.LossWithPeople) string { return nameLoss(req, l.Loss) }),
 	},
@@ -99,7 +99,7 @@ var restoreUsers = bulkAction{
 	Title: "Restore %d users?", Button: "Restore",
 	Text:     "The users get back the access that they had when they were removed.",
 	list:     &bulkList{path: "/restore", noneSelected: userBulkList.noneSelected, lookUp: lookUpDeletedUser},
-	requires: api.Do.RestoreUser, done: "%d users were restored.",
+	requires: api.Do.RestoreUser.Spec, done: "%d users were restored.",
 	apply: func(req *Request, id string) error {
 		_, err := runOp(req, api.Do.RestoreUser, api.None{}, id)
 		return err

@@ -5,12 +5,12 @@ import (
 )
 
 var rolePages = []Page{{
-	Path: "/roles", Title: "Roles", Section: sectionApplications, File: "roles", Requires: api.Do.ListRoles,
+	Path: "/roles", Title: "Roles", Section: sectionApplications, File: "roles", Requires: api.Do.ListRoles.Spec,
 	Guide: "docs/reference/teams.md#assignments-and-roles",
 	Show:  showRoles, Actions: map[string]Button{
-		"create": {api.Do.CreateRole, createRole},
+		"create": {api.Do.CreateRole.Spec, createRole},
 		"save":   newFormButton(api.Do.UpdateRole, Result{Text: "The role was updated."}, "id"),
-		"delete": {api.Do.DeleteRole, deleteRole},
+		"delete": {api.Do.DeleteRole.Spec, deleteRole},
 	},
 }}
 

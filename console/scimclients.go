@@ -10,18 +10,18 @@ const scimClientsPath = "/scim-clients"
 
 // scimClientsPage manages the OAuth clients of the few identity providers that do not take a token.
 var scimClientsPage = Page{
-	Path: scimClientsPath, Title: "OAuth clients", Section: sectionSync, File: "scim-clients", Requires: api.Do.ListScimClients,
+	Path: scimClientsPath, Title: "OAuth clients", Section: sectionSync, File: "scim-clients", Requires: api.Do.ListScimClients.Spec,
 	Guide:      "docs/customers/directory-sync.md#use-an-oauth-client",
 	IsRelevant: mayUseSCIMClients,
 	Show:       func(req *Request) (any, error) { return loadDirectorySync(req) },
 	Actions: map[string]Button{
-		"create-client":   {api.Do.CreateScimClient, createSCIMClient},
-		"delete-client":   {api.Do.DeleteScimClient, deleteSCIMClient},
-		"approve-client":  {api.Do.ApproveScimClient, approveSCIMClient},
-		"rotate-secret":   {api.Do.RotateScimClientSecret, rotateSCIMSecret},
-		"finish-rotation": {api.Do.FinishScimClientRotation, finishSCIMRotation},
+		"create-client":   {api.Do.CreateScimClient.Spec, createSCIMClient},
+		"delete-client":   {api.Do.DeleteScimClient.Spec, deleteSCIMClient},
+		"approve-client":  {api.Do.ApproveScimClient.Spec, approveSCIMClient},
+		"rotate-secret":   {api.Do.RotateScimClientSecret.Spec, rotateSCIMSecret},
+		"finish-rotation": {api.Do.FinishScimClientRotation.Spec, finishSCIMRotation},
 	},
-	Tasks: []Task{{api.Do.CreateScimClient, "Create an OAuth client for SCIM: token URL, client credentials, rotate secret"}},
+	Tasks: []Task{{api.Do.CreateScimClient.Spec, "Create an OAuth client for SCIM: token URL, client credentials, rotate secret"}},
 }
 
 func mayUseSCIMClients(req *Request) bool {

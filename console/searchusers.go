@@ -37,7 +37,7 @@ func searchRootAndBreakGlass(req *Request, search string) (searchSection, error)
 // findRootAndBreakGlass returns the accounts that are addresses in the organization's settings, if the caller may open those. The root
 // account has a user only after its first sign-in, and a break-glass account never has one.
 func findRootAndBreakGlass(req *Request, matches func(address string) bool) (results []searchResult, err error) {
-	if !req.mayRunAll(api.Do.GetOrganization, mayOpenSettings) {
+	if !req.mayRunAll(api.Do.GetOrganization.Spec, mayOpenSettings) {
 		return nil, nil
 	}
 	organization, err := runOp(req, api.Do.GetOrganization, api.None{})

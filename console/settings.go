@@ -9,7 +9,7 @@ import (
 	"domicile/internal/collections"
 )
 
-var mayOpenSettings = anyOf{api.Do.UpdateOrganization, forStaff(api.Do.GetOrganization.Spec)}
+var mayOpenSettings = anyOf{api.Do.UpdateOrganization.Spec, forStaff(api.Do.GetOrganization.Spec)}
 
 var settingsPages = []Page{
 	{
@@ -17,9 +17,9 @@ var settingsPages = []Page{
 		Requires: mayOpenSettings,
 		Guide:    "docs/customers/console.md",
 		Show:     showSettings, Actions: map[string]Button{
-			"save": {api.Do.UpdateOrganization, saveSettings},
+			"save": {api.Do.UpdateOrganization.Spec, saveSettings},
 		},
-		Tasks: []Task{{api.Do.UpdateOrganization, "Add a break-glass account: emergency, outage, lockout"}},
+		Tasks: []Task{{api.Do.UpdateOrganization.Spec, "Add a break-glass account: emergency, outage, lockout"}},
 	},
 }
 

@@ -17,7 +17,7 @@ const setupPath = "/setup"
 
 var setupPages = buildGuidedPages(Page{
 	Path: setupPath, Title: "Setup", File: "setup", Guide: "docs/customers/connections.md#guided-setup",
-	Requires: anyOf{api.Do.VerifyDomain, api.Do.CreateScimToken, api.Do.CreateConnectionRequest}, APICall: api.Do.GetOrganization,
+	Requires: anyOf{api.Do.VerifyDomain.Spec, api.Do.CreateScimToken.Spec, api.Do.CreateConnectionRequest.Spec}, APICall: api.Do.GetOrganization.Spec,
 }, setupSteps, loadSetupFlow)
 
 // flowLoader returns the caller's view of a guided task. The current step is given by its ID, which may be empty.

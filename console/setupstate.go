@@ -56,13 +56,13 @@ func loadSetupState(req *Request, requestID, providerID string, replacement *rep
 		requires Operation
 		load     func(*Request) error
 	}{
-		{api.Do.GetOrganization, s.loadOrganization},
-		{api.Do.ListConnections, func(req *Request) error { return s.loadConnection(req, requestID) }},
-		{api.Do.ListDomains, s.loadDomains},
-		{api.Do.ListScimTokens, s.loadSCIM},
-		{api.Do.ListUsers, s.loadFirstUser},
-		{api.Do.GetAccess, s.loadAccess},
-		{api.Do.ListGroups, s.loadSignInGroups},
+		{api.Do.GetOrganization.Spec, s.loadOrganization},
+		{api.Do.ListConnections.Spec, func(req *Request) error { return s.loadConnection(req, requestID) }},
+		{api.Do.ListDomains.Spec, s.loadDomains},
+		{api.Do.ListScimTokens.Spec, s.loadSCIM},
+		{api.Do.ListUsers.Spec, s.loadFirstUser},
+		{api.Do.GetAccess.Spec, s.loadAccess},
+		{api.Do.ListGroups.Spec, s.loadSignInGroups},
 	} {
 		if !part.requires.Allows(req.Caller) {
 			continue

@@ -14,30 +14,30 @@ import (
 
 var signInPages = []Page{
 	{
-		Path: "/sign-in", Title: "Single sign-on", Section: sectionSignIn, File: "sign-in", Requires: api.Do.ListConnections,
+		Path: "/sign-in", Title: "Single sign-on", Section: sectionSignIn, File: "sign-in", Requires: api.Do.ListConnections.Spec,
 		Guide:             "docs/customers/connections.md",
 		CallsExternalHost: true, Show: showSingleSignOn, Actions: map[string]Button{
-			"replace-secret": {api.Do.RotateSecret, replaceClientSecret},
-			"drop-secret":    {api.Do.DropPreviousSecret, dropPreviousSecret},
+			"replace-secret": {api.Do.RotateSecret.Spec, replaceClientSecret},
+			"drop-secret":    {api.Do.DropPreviousSecret.Spec, dropPreviousSecret},
 			"algorithm": newFormButton(api.Do.PinAlgorithm, Result{Text: "The signing algorithm was accepted."},
 				"connection"),
-			"mail-setup": {api.Do.MailSetup, sendEnrollmentLink},
-			"clear-mark": {api.Do.ClearBreakGlassMark, clearBreakGlassMark},
+			"mail-setup": {api.Do.MailSetup.Spec, sendEnrollmentLink},
+			"clear-mark": {api.Do.ClearBreakGlassMark.Spec, clearBreakGlassMark},
 			"stop-requiring": newButton(api.Do.StopRequiringSSO, Result{
 				Text: "Invited users can once again sign in with an emailed code or a passkey.",
 			}),
-			"update-certificates": {api.Do.UpdateSAMLMetadata, saveSAMLCertificates},
-			"test":                {api.Do.EditConnectionRequest, testConnection},
-			"disable":             {api.Do.DisableConnection, confirmDisableConnection},
-			"disable-now":         {api.Do.DisableConnection, disableConnection},
+			"update-certificates": {api.Do.UpdateSAMLMetadata.Spec, saveSAMLCertificates},
+			"test":                {api.Do.EditConnectionRequest.Spec, testConnection},
+			"disable":             {api.Do.DisableConnection.Spec, confirmDisableConnection},
+			"disable-now":         {api.Do.DisableConnection.Spec, disableConnection},
 			"enable":              newButton(api.Do.EnableConnection, Result{Text: "The connection was re-enabled."}, "connection"),
-			"reset-links":         {api.Do.ResetLinks, resetLinks},
-			actionRemoveKept:      {api.Do.UpdateSAMLMetadata, removeKeptCertificates},
+			"reset-links":         {api.Do.ResetLinks.Spec, resetLinks},
+			actionRemoveKept:      {api.Do.UpdateSAMLMetadata.Spec, removeKeptCertificates},
 		},
 		Tasks: []Task{
-			{api.Do.UpdateSAMLMetadata, "Renew a SAML certificate: certificates, metadata, expires, expired, rotate"},
-			{api.Do.RotateSecret, "Renew the client secret: OIDC, OpenID Connect, expires, expired, rotate"},
-			{api.Do.CreateConnectionRequest, "Connect an identity provider: SSO, IdP, connection, SAML, OIDC, Okta, Entra ID, Azure, Google"},
+			{api.Do.UpdateSAMLMetadata.Spec, "Renew a SAML certificate: certificates, metadata, expires, expired, rotate"},
+			{api.Do.RotateSecret.Spec, "Renew the client secret: OIDC, OpenID Connect, expires, expired, rotate"},
+			{api.Do.CreateConnectionRequest.Spec, "Connect an identity provider: SSO, IdP, connection, SAML, OIDC, Okta, Entra ID, Azure, Google"},
 		},
 		Name: nameFrom(api.Do.GetConnection, func(_ *Request, c api.Connection) string { return cmp.Or(c.Name, providerForIssuer(c.Issuer).Name) }),
 	},
@@ -45,29 +45,29 @@ var signInPages = []Page{
 	{
 		Path: "/connect/:id", Title: "Connect an identity provider", Parent: "/sign-in", File: "connect",
 		Guide:    "docs/customers/connection-settings.md",
-		Requires: api.Do.CreateConnectionRequest, CallsExternalHost: true, Show: showConnectPage, Actions: map[string]Button{
-			"create": {api.Do.CreateConnectionRequest, createConnectionRequest},
+		Requires: api.Do.CreateConnectionRequest.Spec, CallsExternalHost: true, Show: showConnectPage, Actions: map[string]Button{
+			"create": {api.Do.CreateConnectionRequest.Spec, createConnectionRequest},
 		},
 	},
 	{
 		Path: "/requests/:id", Title: "Connection request", Parent: "/sign-in", File: "request",
 		Guide:    "docs/customers/connections.md#guided-setup",
-		Requires: api.Do.GetConnectionRequest, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Button{
-			"edit":   {api.Do.EditConnectionRequest, editConnectionRequest},
-			"check":  {api.Do.CheckConnectionRequest, refetchDiscoveryDocument},
-			"test":   {api.Do.EditConnectionRequest, testConnectionRequest},
-			"delete": {api.Do.DeleteConnectionRequest, deleteConnectionRequest},
-			"submit": {api.Do.SubmitConnectionRequest, submitConnectionRequest},
+		Requires: api.Do.GetConnectionRequest.Spec, CallsExternalHost: true, Show: showConnectionRequest, Actions: map[string]Button{
+			"edit":   {api.Do.EditConnectionRequest.Spec, editConnectionRequest},
+			"check":  {api.Do.CheckConnectionRequest.Spec, refetchDiscoveryDocument},
+			"test":   {api.Do.EditConnectionRequest.Spec, testConnectionRequest},
+			"delete": {api.Do.DeleteConnectionRequest.Spec, deleteConnectionRequest},
+			"submit": {api.Do.SubmitConnectionRequest.Spec, submitConnectionRequest},
 			"withdraw": newFormButton(api.Do.WithdrawConnectionRequest, Result{
 				Text: "The request was withdrawn. You can edit it.",
 			}),
-			"activate": {api.Do.ActivateConnectionRequest, activateConnectionRequest},
+			"activate": {api.Do.ActivateConnectionRequest.Spec, activateConnectionRequest},
 			"approve": newFormButton(api.Do.ApproveConnectionRequest, Result{
 				Text: "The request was approved. An owner can now enable the connection.",
 			}),
 			"return":      newFormButton(api.Do.ReturnConnectionRequest, Result{Text: "The owner was asked to make changes."}),
-			"disable":     {api.Do.DisableConnection, confirmDisableConnection},
-			"disable-now": {api.Do.DisableConnection, disableConnection},
+			"disable":     {api.Do.DisableConnection.Spec, confirmDisableConnection},
+			"disable-now": {api.Do.DisableConnection.Spec, disableConnection},
 			"enable":      newFormButton(api.Do.EnableConnectionRequest, Result{Text: "The connection was re-enabled."}),
 		},
 		Name: nameFrom(api.Do.GetConnectionRequest, func(_ *Request, r api.ConnectionRequest) string {

@@ -6,15 +6,15 @@ import "domicile/internal/api"
 var advancedSignInPage = Page{
 	Path: "/advanced-sign-in", Title: "Advanced sign-in settings", Parent: "/sign-in", File: "sign-in-advanced",
 	Guide:    "docs/customers/connection-settings.md",
-	Requires: api.Do.ListConnections, CallsExternalHost: true, Show: showAdvancedSignIn, Actions: map[string]Button{
-		"replace-key":        {api.Do.RotateSAMLKey, replaceSAMLKey},
-		"finish-key":         {api.Do.DropPreviousSecret, finishSAMLKeyReplacement},
-		"enable-assertions":  {api.Do.EnableIdentityAssertions, enableIdentityAssertions},
-		"disable-assertions": {api.Do.DisableIdentityAssertions, disableIdentityAssertions},
+	Requires: api.Do.ListConnections.Spec, CallsExternalHost: true, Show: showAdvancedSignIn, Actions: map[string]Button{
+		"replace-key":        {api.Do.RotateSAMLKey.Spec, replaceSAMLKey},
+		"finish-key":         {api.Do.DropPreviousSecret.Spec, finishSAMLKeyReplacement},
+		"enable-assertions":  {api.Do.EnableIdentityAssertions.Spec, enableIdentityAssertions},
+		"disable-assertions": {api.Do.DisableIdentityAssertions.Spec, disableIdentityAssertions},
 	},
 	Tasks: []Task{
-		{api.Do.EnableIdentityAssertions, "Let the identity provider connect agents: identity assertions, ID-JAG, Cross App Access"},
-		{api.Do.RotateSAMLKey, "Replace our key: SAML, signed requests, encrypted assertions"},
+		{api.Do.EnableIdentityAssertions.Spec, "Let the identity provider connect agents: identity assertions, ID-JAG, Cross App Access"},
+		{api.Do.RotateSAMLKey.Spec, "Replace our key: SAML, signed requests, encrypted assertions"},
 	},
 }
 

@@ -8,11 +8,11 @@ import (
 const takeoverPath = "/takeover"
 
 var takeoverPage = Page{
-	Path: takeoverPath, Title: "Takeover by directory sync", Parent: "/people", File: "takeover", Requires: api.Do.AllowTakeover,
+	Path: takeoverPath, Title: "Takeover by directory sync", Parent: "/people", File: "takeover", Requires: api.Do.AllowTakeover.Spec,
 	Guide: "docs/customers/console.md#let-directory-sync-take-over-users",
 	Show:  func(req *Request) (any, error) { return previewTakeover(req) },
 	Actions: map[string]Button{
-		"allow": {api.Do.AllowTakeover, func(req *Request) (Result, error) {
+		"allow": {api.Do.AllowTakeover.Spec, func(req *Request) (Result, error) {
 			_, err := runOp(req, api.Do.AllowTakeover, api.TakeoverConsent{})
 			return Result{Text: "Directory sync may now take over these users."}, err
 		}},

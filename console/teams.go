@@ -11,24 +11,24 @@ import (
 
 var teamPages = []Page{
 	{
-		Path: "/teams", Title: "Teams", Section: sectionTeams, File: "teams", Requires: api.Do.ListTeams, Show: showTeams,
+		Path: "/teams", Title: "Teams", Section: sectionTeams, File: "teams", Requires: api.Do.ListTeams.Spec, Show: showTeams,
 		Guide: "docs/customers/teams.md",
 		Actions: map[string]Button{
-			"create": {api.Do.CreateTeam, createTeam},
-			"delete": {api.Do.DeleteTeam, withImpact(countUsersLosingAccess, deleteTeams.run)},
+			"create": {api.Do.CreateTeam.Spec, createTeam},
+			"delete": {api.Do.DeleteTeam.Spec, withImpact(countUsersLosingAccess, deleteTeams.run)},
 		},
 	},
 	{
-		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam,
+		Path: "/teams/:id", Title: "Team", Parent: "/teams", File: "team", Requires: api.Do.GetTeam.Spec,
 		Guide:   "docs/customers/teams.md#assign-teams-manually",
-		APICall: api.Do.ListTeamMembers, Show: showTeam, Actions: map[string]Button{
-			"add":             {api.Do.PutTeamMember, leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"))},
-			"put":             {api.Do.PutTeamMember, leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"))},
-			"remove":          {api.Do.RemoveTeamMember, leaveIfLockedOut(removeTeamMember)},
+		APICall: api.Do.ListTeamMembers.Spec, Show: showTeam, Actions: map[string]Button{
+			"add":             {api.Do.PutTeamMember.Spec, leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The user was added to the team."}, "user"))},
+			"put":             {api.Do.PutTeamMember.Spec, leaveIfLockedOut(newFormAction(api.Do.PutTeamMember, Result{Text: "The role was assigned."}, "user"))},
+			"remove":          {api.Do.RemoveTeamMember.Spec, leaveIfLockedOut(removeTeamMember)},
 			"rename":          newFormButton(api.Do.UpdateTeam, Result{Text: "The name was changed."}),
-			"delete":          {api.Do.DeleteTeam, deleteTeam},
-			"end-restored":    {api.Do.EndLossRestoration, removeRestoredAccessOfUser},
-			"remove-selected": {api.Do.RemoveTeamMember, leaveIfLockedOut(withImpact(countUsersLosingAccess, removeTeamMembers))},
+			"delete":          {api.Do.DeleteTeam.Spec, deleteTeam},
+			"end-restored":    {api.Do.EndLossRestoration.Spec, removeRestoredAccessOfUser},
+			"remove-selected": {api.Do.RemoveTeamMember.Spec, leaveIfLockedOut(withImpact(countUsersLosingAccess, removeTeamMembers))},
 		},
 		Name: nameFrom(api.Do.GetTeam, func(_ *Request, t api.Team) string { return t.Name }),
 	},
@@ -66,7 +66,7 @@ var deleteTeams = bulkAction{
 			return bulkItem{Name: team.Name, Detail: req.Language.Text("%d members", team.Members)}, err
 		},
 	},
-	requires: api.Do.DeleteTeam, done: "%d teams were deleted.",
+	requires: api.Do.DeleteTeam.Spec, done: "%d teams were deleted.",
 	apply: func(req *Request, id string) error {
 		_, err := runOp(req, api.Do.DeleteTeam, api.None{}, id)
 		return err
@@ -174,7 +174,7 @@ func removeTeamMembers(req *Request) (Result, error) {
 		Title:   "Remove %d users from the team?", Button: "Remove", Destructive: true,
 		Text:     "The manual assignments are removed. Users who are also in the team through a group remain members.",
 		list:     &bulkList{path: "/teams/" + req.ID, noneSelected: userBulkList.noneSelected, lookUp: lookUp},
-		requires: api.Do.RemoveTeamMember, done: "%d users were removed from the team.",
+		requires: api.Do.RemoveTeamMember.Spec, done: "%d users were removed from the team.",
 		spareCaller: true, apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.ID, id)
 			return err

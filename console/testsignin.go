@@ -130,7 +130,7 @@ func (t *TestSignInResult) setMissingDomain(req *Request, request *connectionReq
 // TestSignInPage shows the result of a test sign-in. The browser reaches it through a redirect from the identity
 // provider, so it is not in the menu.
 var TestSignInPage = Page{
-	Title: "Sign-in test", File: "sign-in-trial", Requires: api.Do.EditConnectionRequest,
+	Title: "Sign-in test", File: "sign-in-trial", Requires: api.Do.EditConnectionRequest.Spec,
 	Guide: "docs/customers/change-connection.md#test-a-connection",
 }
 

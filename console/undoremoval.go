@@ -15,9 +15,9 @@ const undoRemovalPath = "/undo-removal"
 // link cannot hold the IDs of a full page.
 var undoRemovalPage = Page{
 	Path: undoRemovalPath, Title: "Undo the removal", Parent: "/restore", File: "undo-removal",
-	Requires: api.Do.RestoreUser, APICall: api.Do.ListDeletedUsers,
+	Requires: api.Do.RestoreUser.Spec, APICall: api.Do.ListDeletedUsers.Spec,
 	Guide: "docs/customers/restore-access.md",
-	Show:  showRemovedUsers, Actions: map[string]Button{"restore": {api.Do.RestoreUser, undoRemoval}},
+	Show:  showRemovedUsers, Actions: map[string]Button{"restore": {api.Do.RestoreUser.Spec, undoRemoval}},
 }
 
 func showRemovedUsers(req *Request) (any, error) {

@@ -17,11 +17,11 @@ type userTab struct {
 }
 
 var userTabs = []userTab{
-	{"", "Overview", api.Do.GetUser, true, (*personData).loadOverview},
-	{"sign-ins", "Sign-ins", api.Do.GetUserActivity, true, nil},
-	{"sessions", "Sessions", anyOf{api.Do.ListAgents, api.Do.ListSessions}, false, (*personData).loadSessions},
-	{"accounts", "Linked accounts", api.Do.ListUserLinks, false, (*personData).loadLinks},
-	{"history", "History", api.Do.GetUserActivity, true, nil},
+	{"", "Overview", api.Do.GetUser.Spec, true, (*personData).loadOverview},
+	{"sign-ins", "Sign-ins", api.Do.GetUserActivity.Spec, true, nil},
+	{"sessions", "Sessions", anyOf{api.Do.ListAgents.Spec, api.Do.ListSessions.Spec}, false, (*personData).loadSessions},
+	{"accounts", "Linked accounts", api.Do.ListUserLinks.Spec, false, (*personData).loadLinks},
+	{"history", "History", api.Do.GetUserActivity.Spec, true, nil},
 }
 
 func (t userTab) path(user string) string {

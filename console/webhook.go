@@ -19,7 +19,7 @@ type webhookPage struct{ do api.WebhookOperations }
 func newWebhookPage(do api.WebhookOperations) Page {
 	p := webhookPage{do}
 	return Page{
-		Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook,
+		Path: "/webhooks/:id", Title: "Webhook", Parent: "/webhooks", File: "webhook", Requires: do.GetWebhook.Spec,
 		Guide: "docs/customers/webhooks.md", Adapt: p.adapt, Show: p.show, Actions: p.buttons(), CallsExternalHost: true,
 		Name: nameFrom(do.GetWebhook, func(_ *Request, w api.Webhook) string { return w.Name }),
 	}

@@ -8,23 +8,23 @@ import (
 func (p webhookPage) buttons() map[string]Button {
 	do := p.do
 	return map[string]Button{
-		"save": {do.UpdateWebhook, p.choose(
+		"save": {do.UpdateWebhook.Spec, p.choose(
 			newFormAction(do.UpdateWebhook, Result{Text: "The webhook was updated."}),
 			newFormAction(do.UpdateWebhook, Result{Text: "The log stream was updated."}))},
-		"pause":  {do.UpdateWebhook, p.setPaused(true, Result{Text: "Delivery was paused."})},
-		"start":  {do.UpdateWebhook, p.setPaused(false, Result{Text: "Delivery continues where it stopped."})},
-		"rotate": {do.RotateWebhookSecret, newWebhookSecretAction(do.RotateWebhookSecret)},
+		"pause":  {do.UpdateWebhook.Spec, p.setPaused(true, Result{Text: "Delivery was paused."})},
+		"start":  {do.UpdateWebhook.Spec, p.setPaused(false, Result{Text: "Delivery continues where it stopped."})},
+		"rotate": {do.RotateWebhookSecret.Spec, newWebhookSecretAction(do.RotateWebhookSecret)},
 		"finish": newButton(do.FinishWebhookRotation,
 			Result{Text: "The rotation is complete. Events are now signed only with the new secret."}),
-		"test":       {do.TestWebhook, p.sendTestEvent},
-		"retry":      {do.ReplayWebhook, p.replay(api.WebhookReplay{Retry: true}, Result{Text: "The next attempt starts now."})},
-		"skip":       {do.ReplayWebhook, p.skip(Result{Text: "The event was skipped."})},
-		"skip-batch": {do.ReplayWebhook, withConfirmation(confirmSkipBatch, p.skip(Result{Text: "The batch was skipped."}))},
-		"resend": {do.ReplayWebhook, withConfirmation(confirmResendAll,
+		"test":       {do.TestWebhook.Spec, p.sendTestEvent},
+		"retry":      {do.ReplayWebhook.Spec, p.replay(api.WebhookReplay{Retry: true}, Result{Text: "The next attempt starts now."})},
+		"skip":       {do.ReplayWebhook.Spec, p.skip(Result{Text: "The event was skipped."})},
+		"skip-batch": {do.ReplayWebhook.Spec, withConfirmation(confirmSkipBatch, p.skip(Result{Text: "The batch was skipped."}))},
+		"resend": {do.ReplayWebhook.Spec, withConfirmation(confirmResendAll,
 			p.replay(api.WebhookReplay{After: "oldest"}, Result{Text: "The earlier entries are being sent."}))},
-		"resend-from": {do.ReplayWebhook, p.choose(
+		"resend-from": {do.ReplayWebhook.Spec, p.choose(
 			withConfirmation(confirmResendEvents, p.resendFromDelivery), withConfirmation(confirmResendEntries, p.resendFromDelivery))},
-		"delete": {do.DeleteWebhook, p.choose(
+		"delete": {do.DeleteWebhook.Spec, p.choose(
 			withConfirmation(confirmDeleteWebhook,
 				newButtonAction(do.DeleteWebhook, Result{Text: "The webhook was deleted.", Redirect: "/webhooks"})),
 			withConfirmation(confirmDeleteLogStream,

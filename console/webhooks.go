@@ -20,16 +20,16 @@ func newWebhookPages(feed api.EventOperations, do api.WebhookOperations) []Page 
 			Title:    "Events",
 			Section:  sectionLogs,
 			File:     "events",
-			Requires: feed.ListEvents,
+			Requires: feed.ListEvents.Spec,
 			Show:     showEvents,
 		},
 		{
-			Path: "/webhooks", Title: "Webhooks", Section: sectionSettings, File: "webhooks", Requires: do.ListWebhooks,
+			Path: "/webhooks", Title: "Webhooks", Section: sectionSettings, File: "webhooks", Requires: do.ListWebhooks.Spec,
 			Guide: "docs/customers/webhooks.md",
 			Show:  newWebhookListLoader(do.ListWebhooks), Actions: map[string]Button{
-				"create": {do.CreateWebhook, newWebhookSecretAction(do.CreateWebhook)},
+				"create": {do.CreateWebhook.Spec, newWebhookSecretAction(do.CreateWebhook)},
 			},
-			Tasks: []Task{{do.CreateWebhook, "Send events to another system: webhook, notifications, integration"}},
+			Tasks: []Task{{do.CreateWebhook.Spec, "Send events to another system: webhook, notifications, integration"}},
 		},
 		newWebhookPage(do),
 	}

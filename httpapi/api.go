@@ -48,9 +48,9 @@ func routeClassForOperation(r *openapi.Route) *routeClass {
 	switch {
 	case slices.Contains(feedOperations, r.ID):
 		return classEvents
-	case r.ID == api.Do.CreateArchive.ID:
+	case r.ID == api.Do.CreateArchive.Spec.ID:
 		return classArchive
-	case r.ID == api.Do.PutAccess.ID || r.ID == api.Do.PreviewAccess.ID:
+	case r.ID == api.Do.PutAccess.Spec.ID || r.ID == api.Do.PreviewAccess.Spec.ID:
 		return classMappings
 	case r.Out == reflect.TypeFor[api.Download]():
 		return classBackup

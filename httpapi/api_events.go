@@ -23,7 +23,7 @@ const (
 
 // feedOperations lists the IDs of the operations that return events.
 var feedOperations = []string{
-	api.Do.ListEvents.ID, api.Do.GetSnapshot.ID, api.Do.Region.ListEvents.ID, api.Do.Region.GetSnapshot.ID,
+	api.Do.ListEvents.Spec.ID, api.Do.GetSnapshot.Spec.ID, api.Do.Region.ListEvents.Spec.ID, api.Do.Region.GetSnapshot.Spec.ID,
 }
 
 const mediaStream = "text/event-stream"

@@ -138,7 +138,7 @@ func (s *Service) Get(ctx context.Context, call api.Call, _ api.None) (api.Webho
 // redactURLs leaves only the origins of the URLs for a console link that cannot change the webhook. Many receivers take their token from
 // the URL's path or query, which a redirect may repeat.
 func redactURLs(call api.Call, w api.Webhook) api.Webhook {
-	if !call.ViaConsoleLink || call.Can(api.Do.UpdateWebhook.Needs()) {
+	if !call.ViaConsoleLink || call.Can(api.Do.UpdateWebhook.Spec.Needs()) {
 		return w
 	}
 	w.URL, w.OAuthTokenURL = redactURL(w.URL), redactURL(w.OAuthTokenURL)

@@ -62,7 +62,7 @@ func NewRoute(operation api.Spec) *Route {
 	switch {
 	case r.Out == none:
 		success = http.StatusNoContent
-	case r.ID == api.Do.CreateBackup.ID:
+	case r.ID == api.Do.CreateBackup.Spec.ID:
 		r.Response = apischema.ResponseSchema[api.BackupProgress]()
 	case r.Out == download:
 		r.Response = downloadSchemas[r.MediaType]

@@ -97,13 +97,17 @@ func Specs() []Spec { return specs }
 
 // Operation is an API operation. In is the type of its request body or query, and Out is the type of its response.
 //
-// To keep builds fast, Operation declares no methods. If it did, every package that uses Do would compile each method
-// once per operation.
+// To keep builds fast, Operation has no ordinary methods and does not embed Spec. Otherwise, every
+// package that uses Do would compile each method once per operation.
 type Operation[In, Out any] struct {
-	Spec
-	_ [0]*In
-	_ [0]*Out
+	Spec Spec
+	_    [0]*In
+	_    [0]*Out
 }
+
+// Allows is short for o.Spec.Allows. The unused type parameter is always inferred. It makes the
+// method generic, so that it is compiled only where it is called.
+func (o Operation[In, Out]) Allows[_ struct{}](caller Caller) bool { return o.Spec.Allows(caller) }
 
 // Spec is the non-generic description of an operation. It is built from the struct tags that are documented on
 // Operations.

@@ -19,12 +19,12 @@ func TestSpec_Endpoint(t *testing.T) {
 // The region-wide variant of an operation has its own ID and summary, and only the operator may run it.
 func TestOperations_regionVariantRequiresOperator(t *testing.T) {
 	regional, perOrg := Do.Region.TestWebhook, Do.TestWebhook
-	if regional.ID != "testRegionWebhook" || regional.Summary != "Send a test event to a webhook for the region" ||
-		regional.MinAuthority != Operator || regional.CallsExternalHost {
+	if regional.Spec.ID != "testRegionWebhook" || regional.Spec.Summary != "Send a test event to a webhook for the region" ||
+		regional.Spec.MinAuthority != Operator || regional.Spec.CallsExternalHost {
 		t.Errorf("region operation = %+v", regional.Spec)
 	}
-	if perOrg.ID != "testWebhook" || perOrg.Summary != "Send a test event to a webhook for an organization" ||
-		perOrg.MinAuthority != Owner || !perOrg.CallsExternalHost {
+	if perOrg.Spec.ID != "testWebhook" || perOrg.Spec.Summary != "Send a test event to a webhook for an organization" ||
+		perOrg.Spec.MinAuthority != Owner || !perOrg.Spec.CallsExternalHost {
 		t.Errorf("organization operation = %+v", perOrg.Spec)
 	}
 }

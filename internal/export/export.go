@@ -93,7 +93,7 @@ func (e *exporter) run(ctx context.Context) (err error) {
 		} else {
 			err = e.writeResource(ctx, file, o)
 		}
-		if o.ID == api.Do.GetGoogleSync.ID && e.source.IsNotFound(err) {
+		if o.ID == api.Do.GetGoogleSync.Spec.ID && e.source.IsNotFound(err) {
 			continue // The organization is not connected.
 		}
 		if err != nil {
@@ -193,9 +193,9 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 	id := row.getString("id")
 	_, needsDetails := detailOperations[list.ID]
 	switch list.ID {
-	case api.Do.ListGroups.ID:
+	case api.Do.ListGroups.Spec.ID:
 		needsDetails = true
-	case api.Do.ListUsers.ID:
+	case api.Do.ListUsers.Spec.ID:
 		memberships, err := toObject(e.users[id])
 		if err != nil {
 			return nil, err
@@ -219,7 +219,7 @@ func (e *exporter) addDetails(ctx context.Context, list api.Spec, row orderedObj
 // fetchDetails returns the details of a row, or an empty object if the resource was deleted after it was listed. The
 // last field of the details is a list, which may be paginated.
 func (e *exporter) fetchDetails(ctx context.Context, list api.Spec, id, page string) (rest orderedObject, err error) {
-	if list.ID == api.Do.ListGroups.ID {
+	if list.ID == api.Do.ListGroups.Spec.ID {
 		return toObject(e.membersPage(id, page))
 	}
 	err = e.source.Get(ctx, detailOperations[list.ID], id, api.Paging{PageSize: pageSize, PageToken: page}, &rest)
@@ -269,7 +269,7 @@ func (e *exporter) listPages(ctx context.Context, o api.Spec) iter.Seq2[[]ordere
 			if err == nil {
 				rows, err = parseRows(page.getValue(api.ListFieldName(o.Out)))
 			}
-			if err == nil && (!detailed || o.ID == api.Do.ListUsers.ID) { // users also need their memberships
+			if err == nil && (!detailed || o.ID == api.Do.ListUsers.Spec.ID) { // users also need their memberships
 				err = e.addDetailsToPage(ctx, o, rows)
 			}
 			if !yield(rows, err) || err != nil {

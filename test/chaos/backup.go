@@ -57,7 +57,7 @@ func (t *trial) withTinyBackupDisk(ctx context.Context, prepare, check func() er
 		return err
 	}
 	transfer := func() error {
-		return tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):],
+		return tc.region.CallAdmin(ctx, tc.region.Nodes[0], http.MethodPost, api.Do.TransferLeader.Spec.Path[len(api.Base):],
 			nil, nil)
 	}
 	t.startMeasuring()

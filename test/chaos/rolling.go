@@ -51,7 +51,7 @@ func (u *upgradeTest) transferLeadership(to *testNode) func(context.Context) err
 			if leader == to {
 				return u.clients.awaitHealthy(ctx)
 			}
-			err = u.region.CallAdmin(ctx, leader.node, http.MethodPost, api.Do.TransferLeader.Path[len(api.Base):]+"?to="+to.node.Name, nil, nil)
+			err = u.region.CallAdmin(ctx, leader.node, http.MethodPost, api.Do.TransferLeader.Spec.Path[len(api.Base):]+"?to="+to.node.Name, nil, nil)
 			return fmt.Errorf("%s leads instead of %s; the transfer returned %v", leader.node.Name, to.node.Name, err)
 		})
 	}

@@ -180,7 +180,7 @@ func (s *scenario) checkRegion(ctx context.Context, nodes int) error {
 	if err := errors.Join(s.load.createUser(ctx, s.scimClient()), s.load.checkUserCount(ctx, s.scimClient())); err != nil {
 		return err
 	}
-	transfer := fmt.Sprint(strings.TrimPrefix(api.Do.TransferLeader.Path, api.Base), "?to=us-", nodes-1)
+	transfer := fmt.Sprint(strings.TrimPrefix(api.Do.TransferLeader.Spec.Path, api.Base), "?to=us-", nodes-1)
 	return retry(ctx, func() error { return s.adminClient().Do(ctx, http.MethodPost, transfer, nil, nil) })
 }
 

@@ -95,9 +95,9 @@ func (t *transition) hasReassignedAddress(id string) bool {
 		return false
 	}
 	switch t.action.operation {
-	case do.UpdateUser.ID, do.MoveUsersToDomain.ID:
+	case do.UpdateUser.Spec.ID, do.MoveUsersToDomain.Spec.ID:
 		return true
-	case do.ResolveHold.ID:
+	case do.ResolveHold.Spec.ID:
 		return t.response.decodeJSON()["renamed_user"] == id
 	}
 	return before["source"] == "invited" && after["source"] == "invited"

@@ -30,8 +30,8 @@ func (t *transition) checkProviders() {
 
 func (t *transition) checkArrivingProvider(old, connection object) {
 	switch {
-	case t.action.operation == do.CreateConnection.ID || t.wasExplicitlyRequested(connection.id()+":provider"):
-	case t.action.operation == do.RecoverOrganization.ID && t.wasExplicitlyRequested(connection.id()):
+	case t.action.operation == do.CreateConnection.Spec.ID || t.wasExplicitlyRequested(connection.id()+":provider"):
+	case t.action.operation == do.RecoverOrganization.Spec.ID && t.wasExplicitlyRequested(connection.id()):
 		if old == nil {
 			t.succeeded["restore of a deleted connection"]++
 		}

@@ -128,7 +128,7 @@ func (t *transition) recordFailure() {
 // name. It forgets the failures that the erasure must have found.
 func (t *transition) checkFailuresOmit(user object) {
 	id := user.id()
-	if user["invitation"] != nil && t.action.operation != do.EraseUser.ID && t.action.operation != do.DeleteUser.ID {
+	if user["invitation"] != nil && t.action.operation != do.EraseUser.Spec.ID && t.action.operation != do.DeleteUser.Spec.ID {
 		return // An invitee's names pass to the user who replaces them.
 	}
 	t.failures = slices.DeleteFunc(t.failures, func(f *failure) bool {
@@ -172,7 +172,7 @@ func (t *transition) mayHaveForgotten(user, marker string) bool {
 func (t *transition) checkExportsOmit(markers []string) {
 	for _, row := range exports {
 		query := ""
-		if row.ID == do.ListEvents.ID || row.ID == do.Region.ListEvents.ID {
+		if row.ID == do.ListEvents.Spec.ID || row.ID == do.Region.ListEvents.Spec.ID {
 			query = "?after=oldest&page_size=1000&logs=true"
 		}
 		body := t.requireSuccess(t.send(t.region, operator, http.MethodGet, operationPath(row, t.id)+query, nil)).body

@@ -59,7 +59,7 @@ func (t *transition) recordBlockedPeople() {
 		_, isBlocked := t.blocked[b.user]
 		b.isLifted = b.isLifted || !isBlocked
 		b.mayBeBack = b.mayBeBack || t.deletedWithoutCopy
-		if deleted := t.after.findResource("deleted user", b.user); deleted != nil && t.action.operation == do.MoveUsersToDomain.ID {
+		if deleted := t.after.findResource("deleted user", b.user); deleted != nil && t.action.operation == do.MoveUsersToDomain.Spec.ID {
 			b.addresses[primaryEmail(deleted)] = true // A block follows a deleted user to another domain.
 		}
 	}

@@ -85,12 +85,12 @@ func (t *transition) checkGoogleSettings() {
 	}
 	ws.wasConnected = ws.wasConnected || t.after.sync != nil
 	intended := map[string][]string{
-		do.UpdateGoogleSync.ID: {"everybody", "groups", "patterns"}, do.ApproveGooglePlan.ID: {"started"},
+		do.UpdateGoogleSync.Spec.ID: {"everybody", "groups", "patterns"}, do.ApproveGooglePlan.Spec.ID: {"started"},
 	}[operation]
 	for _, c := range diffFacts(t.before.facts, t.after.facts) {
 		switch {
 		case c.kind != "google sync", t.deletedWithoutCopy:
-		case isDone && (operation == googleConsentOperation && c.before == "" || operation == do.DeleteGoogleSync.ID && c.after == "" ||
+		case isDone && (operation == googleConsentOperation && c.before == "" || operation == do.DeleteGoogleSync.Spec.ID && c.after == "" ||
 			slices.Contains(intended, c.field)):
 			ws.overtakings++
 		default:
@@ -103,7 +103,7 @@ func (t *transition) checkGoogleSettings() {
 	if t.after.sync == nil || t.deletedWithoutCopy {
 		ws.removalModel = newGoogleModel().removalModel
 	}
-	if operation == do.ApproveGooglePlan.ID && isDone {
+	if operation == do.ApproveGooglePlan.Spec.ID && isDone {
 		ws.approved = ws.shown
 	}
 	if t.readmitted == "" || !isDone {
@@ -123,7 +123,7 @@ func (t *transition) recordRemovals() {
 	ws := t.workspace
 	for _, old := range t.before.allUsers() {
 		user, ids := t.after.findUser(old.id()), t.googleIDsOf(t.before, old)
-		if user == nil && (t.action.operation == do.EraseUser.ID || t.action.operation == do.DeleteUser.ID) {
+		if user == nil && (t.action.operation == do.EraseUser.Spec.ID || t.action.operation == do.DeleteUser.Spec.ID) {
 			ws.overtakings++ // An erasure ends the run in progress.
 		}
 		isDetached := !isActiveAtSource(user) && old["source"] == "scim" && user["source"] != "scim" // An owner now decides about the leaver.
@@ -137,7 +137,7 @@ func (t *transition) recordRemovals() {
 		case t.action.operation == "time" && !ws.wasConnected, isLost:
 			delete(ws.removed, old.id()) // The region has no record of the user.
 		case t.action.operation == "time", t.deletedWithoutCopy:
-		case !isActiveAtSource(old) && t.action.operation == do.InviteUser.ID: // An owner has invited the person again. An earlier removal stands.
+		case !isActiveAtSource(old) && t.action.operation == do.InviteUser.Spec.ID: // An owner has invited the person again. An earlier removal stands.
 		case t.before.accountOf[old.id()] != "":
 			ws.removed[old.id()] = []string{t.before.accountOf[old.id()]}
 		case len(ids) == 1 && t.before.findBoundUser(ids[0]) == nil && t.separates != ids[0]:

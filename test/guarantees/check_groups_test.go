@@ -220,7 +220,7 @@ func (t *transition) checkGroupIsHiddenFromSCIM(group object) {
 // checkGroupIsNotMadeManual checks that a member whom an owner converts from SCIM gets no lasting place in a team that only this
 // group gave them.
 func (t *transition) checkGroupIsNotMadeManual(group object) {
-	if t.action.operation != do.ConvertUsers.ID {
+	if t.action.operation != do.ConvertUsers.Spec.ID {
 		return
 	}
 	isOtherReason := func(reason object) bool { return reason.getObject("group").id() != group.id() }
@@ -240,7 +240,7 @@ func (t *transition) checkGroupIsNotMadeManual(group object) {
 func (t *transition) checkMembersAreKept(old object) {
 	connection, group := old.getString("connection"), t.after.findResource("group", old.id())
 	if group == nil {
-		if t.action.operation != do.DeleteGroup.ID && t.after.findResource("connection", connection) != nil {
+		if t.action.operation != do.DeleteGroup.Spec.ID && t.after.findResource("connection", connection) != nil {
 			t.fail(signInGroups, "a group was deleted as a side effect", "%s", mustEncodeJSON(old))
 		}
 		return

@@ -26,7 +26,7 @@ func (t *transition) checkKeysAndLinks() {
 			continue
 		}
 		switch {
-		case t.action.operation == do.AdoptOrganizationKey.ID && t.response.isSuccess() && t.response.decodeJSON().id() == c.id:
+		case t.action.operation == do.AdoptOrganizationKey.Spec.ID && t.response.isSuccess() && t.response.decodeJSON().id() == c.id:
 			t.recordAdoption(c)
 		case c.isAdopted && t.warnsOfFormerHolder(c.id):
 			c.id = "" // The audit log has a gap, so the key may be back with its holder and secret from before the adoption.
@@ -47,7 +47,7 @@ func (t *transition) checkKeysAndLinks() {
 
 // warnsOfFormerHolder reports whether a restore has brought a key back with a warning that it cannot rule out an adoption.
 func (t *transition) warnsOfFormerHolder(key string) bool {
-	return t.action.operation == do.RecoverOrganization.ID && slices.ContainsFunc(t.response.decodeJSON().getObjects("steps"), func(step object) bool {
+	return t.action.operation == do.RecoverOrganization.Spec.ID && slices.ContainsFunc(t.response.decodeJSON().getObjects("steps"), func(step object) bool {
 		return step.id() == key && step["outcome"] == "done" && strings.Contains(step.getString("why"), "former holder")
 	})
 }
@@ -82,7 +82,7 @@ func (t *transition) checkInvitations() {
 	if t.deletedWithoutCopy {
 		clear(t.senders) // The backup may be older than a resending.
 	}
-	mayRevoke := t.action.operation == do.RevokeOrganizationKey.ID || t.action.operation == do.RecoverOrganization.ID
+	mayRevoke := t.action.operation == do.RevokeOrganizationKey.Spec.ID || t.action.operation == do.RecoverOrganization.Spec.ID
 	for id, sender := range t.senders { // The invitation of a deleted user returns with that user, so it counts too.
 		if mayRevoke && t.before.findResource("key", sender.key) != nil && t.after.findResource("key", sender.key) == nil {
 			sender.user = "a revoked key"
@@ -114,16 +114,16 @@ func (t *transition) checkInvitations() {
 func (t *transition) hasVouchedFor(user object) bool {
 	old, isNamed := t.before.findResource("user", user.id()), t.response.isSuccess() && strings.Contains(t.request, user.id())
 	switch t.action.operation {
-	case do.InviteUser.ID:
+	case do.InviteUser.Spec.ID:
 		return old == nil
-	case do.SendInvitation.ID:
+	case do.SendInvitation.Spec.ID:
 		return isNamed
-	case do.MoveUsersToDomain.ID:
+	case do.MoveUsersToDomain.Spec.ID:
 		return false
-	case do.ImportPart.ID:
+	case do.ImportPart.Spec.ID:
 		return old != nil && old["role"] != user["role"]
-	case do.GiveRole.ID:
+	case do.GiveRole.Spec.ID:
 		return isNamed && (strings.Contains(t.request, "/roles/owner") || strings.Contains(t.request, "/roles/administrator"))
 	}
-	return old != nil && t.action.operation != do.RecoverOrganization.ID && primaryEmail(old) != primaryEmail(user)
+	return old != nil && t.action.operation != do.RecoverOrganization.Spec.ID && primaryEmail(old) != primaryEmail(user)
 }

@@ -58,7 +58,7 @@ func (t *transition) checkOtherUserOfLeaver(l *leaver, other object) {
 		return
 	}
 	l.spared[other.id()] = true
-	isCreatedOnPurpose := t.action.operation == do.InviteUser.ID && t.before.findResource("user", other.id()) == nil ||
+	isCreatedOnPurpose := t.action.operation == do.InviteUser.Spec.ID && t.before.findResource("user", other.id()) == nil ||
 		t.provisionedUser() == other.id() // It may reactivate the user.
 	switch {
 	case isCreatedOnPurpose || t.wasExplicitlyRequested(other.id()):

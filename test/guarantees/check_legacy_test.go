@@ -79,7 +79,7 @@ func (t *transition) checkLegacyValues() {
 			want = withoutLegacyKey(want)
 		}
 		// A restore must not remove the values by changing shared_redirect, unless the caller selects that.
-		mayRedirectAnew := t.action.operation != do.RecoverOrganization.ID || t.wasExplicitlyRequested(connection.id()+":shared_redirect")
+		mayRedirectAnew := t.action.operation != do.RecoverOrganization.Spec.ID || t.wasExplicitlyRequested(connection.id()+":shared_redirect")
 		if providerOf(old) != providerOf(connection) || old["shared_redirect"] != connection["shared_redirect"] && mayRedirectAnew {
 			want = nil
 		}
@@ -90,7 +90,7 @@ func (t *transition) checkLegacyValues() {
 			t.fail(revocations, "a side effect changed legacy values", "%v, want %v", legacyOf(connection), want)
 		case t.actor != operator:
 			t.fail(isolation, "legacy values were set without permission", "%s", t.actor.name)
-		case t.action.operation == do.RecoverOrganization.ID:
+		case t.action.operation == do.RecoverOrganization.Spec.ID:
 			t.succeeded["restore of legacy values"]++
 		}
 	}

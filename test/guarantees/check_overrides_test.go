@@ -26,7 +26,7 @@ func (o *observation) findOverrides() map[membership]string {
 
 // overrideOperations lists the operations that may change or remove an override while its user stays in the team.
 var overrideOperations = []string{
-	do.PutTeamMember.ID, do.RemoveTeamMember.ID, do.RecoverOrganization.ID, do.ConvertUsers.ID,
+	do.PutTeamMember.Spec.ID, do.RemoveTeamMember.Spec.ID, do.RecoverOrganization.Spec.ID, do.ConvertUsers.Spec.ID,
 }
 
 // checkOverrides checks that an override lasts for as long as its user is in the team. A change of the connection ends
@@ -52,7 +52,7 @@ func (t *transition) checkOverrides() {
 		case t.signIn != nil && t.signIn.user == m.user && t.knowsGroupsOfSignIn():
 			t.endedOverrides[m] = wasInTeam && t.signIn.sent.groups != nil
 			delete(t.overrides, m)
-		case t.signIn == nil && (!changesConnection || t.action.operation == do.DeleteConnection.ID):
+		case t.signIn == nil && (!changesConnection || t.action.operation == do.DeleteConnection.Spec.ID):
 			delete(t.overrides, m) // The model does not follow the override through other changes.
 		}
 	}

@@ -37,7 +37,7 @@ func (t *transition) checkRestoredAccess() {
 		return
 	}
 	now, before := t.clock.Now(), t.before.findRestoredAccess()
-	mayPostpone := slices.Contains([]string{do.RestoreLoss.ID, do.ExtendLossRestoration.ID}, t.action.operation)
+	mayPostpone := slices.Contains([]string{do.RestoreLoss.Spec.ID, do.ExtendLossRestoration.Spec.ID}, t.action.operation)
 	for item, end := range t.after.findRestoredAccess() {
 		old, existed := before[item]
 		switch {

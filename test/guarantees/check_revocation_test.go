@@ -18,7 +18,7 @@ func (t *transition) checkRevocations() {
 		old := t.before.findResource("connection", id)
 		returns := field == "" && t.before.findResource("webhook", id) == nil &&
 			(old == nil || old["client_id"] != t.after.findResource("connection", id)["client_id"])
-		if t.action.operation == do.RecoverOrganization.ID &&
+		if t.action.operation == do.RecoverOrganization.Spec.ID &&
 			(strings.HasSuffix(field, "secret") || returns || t.deletedWithoutCopy) {
 			t.forgetSecrets(id) // The caller chose to restore the secret from the backup.
 		}
@@ -63,7 +63,7 @@ var trustFields = map[string]string{"saml_certificates": ":saml", "own_certifica
 func (t *transition) checkTrustUnchanged() {
 	for _, old := range t.origin().resources["connection"] {
 		id, connection := old.id(), t.after.findResource("connection", old.id())
-		replaced := t.action.operation == do.RecoverOrganization.ID && t.wasExplicitlyRequested(id) &&
+		replaced := t.action.operation == do.RecoverOrganization.Spec.ID && t.wasExplicitlyRequested(id) &&
 			(providerOf(old) != providerOf(connection) || idAttributeOf(old) != idAttributeOf(connection))
 		if connection == nil || replaced {
 			continue

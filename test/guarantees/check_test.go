@@ -208,8 +208,8 @@ var ownerFields = []string{"role", "active", "source", "user_name", "display_nam
 // rolePreservingOperations lists the operations that do not change the role of an owner who is deactivated or deleted.
 // The model needs this list because the API does not show the role of such an owner.
 var rolePreservingOperations = []string{
-	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.ID, do.UpdateUser.ID, do.CreateOrganizationKey.ID,
-	do.BlockUser.ID, do.UnblockUser.ID, do.MoveUsersToDomain.ID,
+	"sign-in", "SCIM PATCH Users", "SCIM DELETE Users", do.DeleteUser.Spec.ID, do.UpdateUser.Spec.ID, do.CreateOrganizationKey.Spec.ID,
+	do.BlockUser.Spec.ID, do.UnblockUser.Spec.ID, do.MoveUsersToDomain.Spec.ID,
 }
 
 func (t *transition) checkOwnerChanges() {
@@ -243,7 +243,7 @@ func (t *transition) checkOwnerChanges() {
 			t.inactiveOwners[user.id()] = true
 		}
 	}
-	if t.action.operation == do.ConsentToMove.ID && t.response.isSuccess() && !t.actor.mayConsent {
+	if t.action.operation == do.ConsentToMove.Spec.ID && t.response.isSuccess() && !t.actor.mayConsent {
 		t.fail(owners, "consent to a move was given without an owner", "%s", t.actor.name)
 	}
 }

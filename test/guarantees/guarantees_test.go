@@ -271,7 +271,7 @@ var otherOperations = []string{
 	vouchedLeaver,
 	"user in another domain", "subdomain that ends with its parent",
 	"kept team", "imported membership", "import of a group after a sign-in",
-	agentConsent, agentAssertion, "agent after sign-out", "agent after " + do.RecoverOrganization.ID,
+	agentConsent, agentAssertion, "agent after sign-out", "agent after " + do.RecoverOrganization.Spec.ID,
 	"agent that ends with its revocation", "agent that ends with its connection",
 	"agent that ends with its organization's deletion or move",
 	"forwarded SAML sign-in", "forwarded sign-in at an own redirect URI", "forwarded sign-in at a shared redirect URI",

@@ -91,7 +91,7 @@ func (w *world) checkNoSilentGap(passTime func()) {
 // listUnreadEvents returns the IDs of the events after the mirror's cursor. It reads as the operator, whose token never expires.
 func (m *mirror) listUnreadEvents(w *world, r *region) (ids []string, isGone bool) {
 	for cursor := m.cursor; cursor != ""; { // Without a cursor, a reader starts wherever the feed does.
-		page := w.send(r, operator, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(cursor), nil)
+		page := w.send(r, operator, http.MethodGet, do.Region.ListEvents.Spec.Path+"?after="+url.QueryEscape(cursor), nil)
 		if page.status == http.StatusGone {
 			return nil, true
 		}
@@ -110,11 +110,11 @@ func (m *mirror) listUnreadEvents(w *world, r *region) (ids []string, isGone boo
 // readPage reads and applies one page of events. If the cursor has expired, it applies a snapshot instead. It reports
 // whether there may be more events.
 func (m *mirror) readPage(w *world, r *region) bool {
-	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Path+"?after="+url.QueryEscape(m.cursor), nil)
+	page := w.send(r, &m.key, http.MethodGet, do.Region.ListEvents.Spec.Path+"?after="+url.QueryEscape(m.cursor), nil)
 	events := page.decodeJSON().getObjects("events")
 	next := page.decodeJSON().getString("next")
 	if page.status == http.StatusGone {
-		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Path, nil)
+		page = w.send(r, &m.key, http.MethodGet, do.Region.GetSnapshot.Spec.Path, nil)
 		events = page.decodeJSONLines()
 		events, next = events[:len(events)-1], events[len(events)-1].id()
 		clear(m.copies)

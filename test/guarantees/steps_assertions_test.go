@@ -30,7 +30,7 @@ func acceptedIssuerOf(connection object) string {
 
 // checkAssertionTrust checks that a connection starts to accept an issuer only on request, and never together with another.
 func (t *transition) checkAssertionTrust() {
-	isRequested := t.action.operation == do.EnableIdentityAssertions.ID || t.action.operation == do.UpdateConnection.ID
+	isRequested := t.action.operation == do.EnableIdentityAssertions.Spec.ID || t.action.operation == do.UpdateConnection.Spec.ID
 	for _, c := range t.after.resources["connection"] {
 		issuer := acceptedIssuerOf(c)
 		if issuer == "" {

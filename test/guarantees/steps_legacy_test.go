@@ -168,7 +168,7 @@ func (sc *stepContext) isHeldByConnections(to *region) bool {
 		return false
 	}
 	index := sc.uploadArchive(sc.runAsOperator(sc.region, do.CreateArchive.Spec, object{}, sc.id), to)
-	if got := sc.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index}); got.status != http.StatusConflict {
+	if got := sc.send(to, operator, http.MethodPost, do.ImportArchive.Spec.Path, object{"index": index}); got.status != http.StatusConflict {
 		sc.fail(isolation, "a region accepts an archive with a conflicting connection", "%d %s", got.status, got.body)
 	}
 	sc.runAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)

@@ -125,7 +125,7 @@ var peopleSteps = []stepKind{
 			sc.runOperation(do.PutOwnPhone.Spec, object{"number": "+15550100199"})
 			sc.runOperation(do.DeleteOwnPhone.Spec, nil)
 			sc.runOperation(do.EndOtherSessions.Spec, nil)
-			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Path,
+			own := sc.send(sc.region, sc.actor, http.MethodGet, do.ListOwnSessions.Spec.Path,
 				nil).decodeJSON().getObjects("sessions")
 			sc.runOperation(do.EndOwnSession.Spec, nil, pick(sc, own...).id())
 		}

@@ -37,7 +37,7 @@ func (sc *stepContext) requestAndReviewConnectionChange() {
 	advance := func(row api.Spec, body object) bool {
 		body["version"] = version
 		s := sc.newSubstep().withActor(operator)
-		if row.ID == do.ActivateConnectionRequest.ID || row.ID == do.EnableConnectionRequest.ID {
+		if row.ID == do.ActivateConnectionRequest.Spec.ID || row.ID == do.EnableConnectionRequest.Spec.ID {
 			s.withExplicitChoices(connection.id())
 		}
 		done := s.runOperation(row, body, id)

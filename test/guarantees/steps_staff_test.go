@@ -28,7 +28,7 @@ func (sc *stepContext) workAsStaff() {
 	login := &actor{token: key.getString("key")}
 	createLink := func(body object) response {
 		body["name"], body["lifetime"] = name, 600
-		return sc.send(sc.region, login, http.MethodPost, do.CreateConsoleLink.Path, body)
+		return sc.send(sc.region, login, http.MethodPost, do.CreateConsoleLink.Spec.Path, body)
 	}
 	if wider := pick(sc, "people:write", "keys:write", "region:read"); createLink(object{"permissions": []string{wider}}).isSuccess() {
 		sc.fail(staffLimits, "a link got a permission that its key lacks", "%s", wider)
@@ -49,8 +49,8 @@ func (sc *stepContext) workAsStaff() {
 
 	switch sc.rng.IntN(3) {
 	case 0:
-		sc.requireSuccess(sc.send(sc.region, login, http.MethodDelete, do.RevokeConsoleLinks.Path+"?name="+name, nil))
-		sc.succeeded[do.RevokeConsoleLinks.ID]++
+		sc.requireSuccess(sc.send(sc.region, login, http.MethodDelete, do.RevokeConsoleLinks.Spec.Path+"?name="+name, nil))
+		sc.succeeded[do.RevokeConsoleLinks.Spec.ID]++
 	case 1:
 		sc.advanceClock(10 * time.Minute)
 	default:

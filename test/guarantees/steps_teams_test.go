@@ -93,16 +93,16 @@ func (sc *stepContext) changeGroupID() {
 
 // checkGroupTeams checks that only a request changes a team's own name, or moves a team from a group from sign-ins to another group.
 func (t *transition) checkGroupTeams() {
-	if t.deletedWithoutCopy || t.action.operation == do.RecoverOrganization.ID {
+	if t.deletedWithoutCopy || t.action.operation == do.RecoverOrganization.Spec.ID {
 		return
 	}
 	for _, old := range t.before.filterResources("team", fieldIs("can_be_named", true)) {
 		team, group := t.after.findResource("team", old.id()), old.getObject("group")
-		if old["name"] != group["display_name"] && t.action.operation != do.UpdateTeam.ID && team["name"] != old["name"] {
+		if old["name"] != group["display_name"] && t.action.operation != do.UpdateTeam.Spec.ID && team["name"] != old["name"] {
 			t.fail(signInGroups, "a team has lost its name", "%s is now %s", mustEncodeJSON(old), mustEncodeJSON(team))
 		}
 		hasMoved := team["group"] != nil && team.getObject("group").id() != group.id() && isFromSignIn(t.before.findResource("group", group.id()))
-		if hasMoved && t.action.operation != do.MoveGroups.ID {
+		if hasMoved && t.action.operation != do.MoveGroups.Spec.ID {
 			t.fail(signInGroups, "a team has moved to another group as a side effect", "%s", mustEncodeJSON(team))
 		}
 	}
@@ -124,7 +124,7 @@ func TestGroupTeams_keepTheirNamesAndMoveOnlyOnRequest(t *testing.T) {
 			} {
 				step(sc.newSubstep())
 			}
-			if min(sc.succeeded[do.UpdateTeam.ID], sc.succeeded[do.MoveGroups.ID], sc.succeeded[do.ConfirmChangedGroups.ID]) >= 2 {
+			if min(sc.succeeded[do.UpdateTeam.Spec.ID], sc.succeeded[do.MoveGroups.Spec.ID], sc.succeeded[do.ConfirmChangedGroups.Spec.ID]) >= 2 {
 				return
 			}
 		}

@@ -65,7 +65,7 @@ func (sc *stepContext) exerciseTestCopy() {
 		func() response {
 			order := object{"copy_for": sc.runAsOperator(to, do.GetDestination.Spec, nil).decodeJSON()}
 			index := sc.uploadArchive(sc.runAsOperator(sc.region, do.CreateArchive.Spec, order, sc.id), to)
-			arrival := sc.send(to, operator, http.MethodPost, do.ImportArchive.Path, object{"index": index})
+			arrival := sc.send(to, operator, http.MethodPost, do.ImportArchive.Spec.Path, object{"index": index})
 			if !arrival.isSuccess() {
 				sc.runAsOperator(to, do.DeleteArchiveParts.Spec, nil, sc.id)
 				return arrival

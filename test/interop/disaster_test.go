@@ -46,7 +46,7 @@ var disasters = []disaster{
 }
 
 func transferLeader(ctx context.Context, r *region.Region) error {
-	return r.CallAdmin(ctx, r.Nodes[0], http.MethodPost, strings.TrimPrefix(api.Do.TransferLeader.Path, api.Base), nil, nil)
+	return r.CallAdmin(ctx, r.Nodes[0], http.MethodPost, strings.TrimPrefix(api.Do.TransferLeader.Spec.Path, api.Base), nil, nil)
 }
 
 func killLeader(ctx context.Context, r *region.Region) error {

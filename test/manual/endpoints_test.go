@@ -116,7 +116,7 @@ var callersByAuthority = map[api.Authority]string{
 }
 
 // callersByOperation has the operations whose service admits other callers than their authority suggests.
-var callersByOperation = map[string]string{api.Do.ConsentToMove.ID: "owner"}
+var callersByOperation = map[string]string{api.Do.ConsentToMove.Spec.ID: "owner"}
 
 func TestReference_endpoints(t *testing.T) {
 	e := collectEndpoints(t)

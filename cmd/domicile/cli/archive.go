@@ -55,14 +55,14 @@ func readArchive(cmd *cobra.Command, in io.Reader, handle func(part *api.Envelop
 func callForOrganization[In, Out any](
 	ctx context.Context, c *client, o api.Operation[In, Out], id string, in any,
 ) (out Out, err error) {
-	method, path, _ := strings.Cut(o.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
+	method, path, _ := strings.Cut(o.Spec.Endpoint(url.PathEscape(id), url.PathEscape(id)), " ")
 	err = c.forOperation(o.Spec).call(ctx, method, path, in, &out)
 	return out, err
 }
 
 // openArchive starts downloading the archive of an organization.
 func (c *client) openArchive(ctx context.Context, id string, order api.ArchiveOrder) (io.ReadCloser, error) {
-	_, path, _ := strings.Cut(api.Do.CreateArchive.Endpoint(id, ""), " ")
+	_, path, _ := strings.Cut(api.Do.CreateArchive.Spec.Endpoint(id, ""), " ")
 	// A destination may also hold outdated parts. A part that is left out of the list is merely downloaded again.
 	order.Have = order.Have[:min(len(order.Have), api.MaxOmittedParts)]
 	body, err := c.openStreamWithRequest(ctx, http.MethodPost, path, order)
@@ -85,7 +85,7 @@ func (c *client) uploadArchive(cmd *cobra.Command, archive io.Reader) (api.Envel
 			slices.Sort(existing.Parts)
 		}
 		if _, has := slices.BinarySearch(existing.Parts, part.Part); !has {
-			uploads.Go(func() error { return c.call(ctx, http.MethodPost, api.Do.AddArchivePart.Path, part, nil) })
+			uploads.Go(func() error { return c.call(ctx, http.MethodPost, api.Do.AddArchivePart.Spec.Path, part, nil) })
 		}
 		return ctx.Err()
 	})

@@ -112,7 +112,7 @@ func newBackupCreateCommand(t *target) *cobra.Command {
 func (c *client) downloadBackup(
 	ctx context.Context, w io.Writer, ring *seal.Keyring,
 ) (size int64, summary *storage.BackupSummary, err error) {
-	body, err := c.openStream(ctx, api.Do.GetBackup.Path)
+	body, err := c.openStream(ctx, api.Do.GetBackup.Spec.Path)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -30,7 +30,7 @@ func newBackupNowCommand(t *target) *cobra.Command {
 			}
 			c.enableRetriesDuringBackup()
 			stop := showWaitingMessage(t.progress, "the region to start the backup")
-			body, err := c.openStreamWithRequest(cmd.Context(), o.Method, o.Path, nil)
+			body, err := c.openStreamWithRequest(cmd.Context(), o.Spec.Method, o.Spec.Path, nil)
 			stop()
 			if err != nil {
 				return err
@@ -59,12 +59,12 @@ const regionTimeout = 30 * time.Second
 func (c *client) waitForRegion(ctx context.Context) error {
 	brief := *c
 	brief.retryTimeout = regionTimeout
-	err := brief.call(ctx, http.MethodGet, api.Do.GetLastBackup.Path, nil, nil)
+	err := brief.call(ctx, http.MethodGet, api.Do.GetLastBackup.Spec.Path, nil, nil)
 	if errorStatus(err) != http.StatusServiceUnavailable {
 		return nil // The request for the backup reports any other error that applies to it.
 	}
 	var region api.Members
-	if c.callOnce(ctx, http.MethodGet, api.Do.ListMembers.Path, nil, &region) == nil && len(region.Members) == 0 {
+	if c.callOnce(ctx, http.MethodGet, api.Do.ListMembers.Spec.Path, nil, &region) == nil && len(region.Members) == 0 {
 		return errors.New("the node that responded has not joined a region yet; /readyz at its ops_listen address says why")
 	}
 	return err

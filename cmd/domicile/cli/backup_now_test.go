@@ -25,7 +25,7 @@ func TestBackupNow_failsSoonIfNodeHasNoRegion(t *testing.T) {
 	s := newShell(t)
 	for members, want := range map[string]string{`[]`: "has not joined a region", `[{"node":"us-1"}]`: "cannot reach"} {
 		node := s.startProxy(func(w http.ResponseWriter, r *http.Request) bool {
-			if r.URL.Path == api.Do.ListMembers.Path {
+			if r.URL.Path == api.Do.ListMembers.Spec.Path {
 				fmt.Fprintf(w, `{"members":%s}`, members)
 			} else {
 				writeUnavailable(w, longRetryAfter, "this node cannot reach the rest of its region")

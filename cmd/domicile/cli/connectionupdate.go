@@ -23,7 +23,7 @@ func newConnectionUpdateCommand(res resource[api.Connection]) *cobra.Command {
 		Example: "domicile connection update acme --just-in-time\n" +
 			"domicile connection update acme CONNECTION-ID --just-in-time=false --groups-claim ''",
 	}
-	fields := addFieldFlags(cmd, api.Do.UpdateConnection.In)
+	fields := addFieldFlags(cmd, api.Do.UpdateConnection.Spec.In)
 	for _, f := range fields { // An omitted flag keeps the current value.
 		flag := cmd.Flag(f.flag)
 		flag.Usage = defaultInUsage.ReplaceAllString(flag.Usage, "")

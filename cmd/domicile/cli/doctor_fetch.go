@@ -91,7 +91,7 @@ func fetchSettledDiagnostics(ctx context.Context, c *client, r *doctor.Report) {
 
 func fetchReport[Out any](ctx context.Context, c *client, o api.Operation[api.None, Out]) doctor.Fetched[Out] {
 	var out Out
-	if err := c.call(ctx, o.Method, o.Path, nil, &out); err != nil {
+	if err := c.call(ctx, o.Spec.Method, o.Spec.Path, nil, &out); err != nil {
 		return doctor.Fetched[Out]{Failure: toFailure(err)}
 	}
 	return doctor.Fetched[Out]{Value: out}

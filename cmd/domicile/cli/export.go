@@ -98,7 +98,7 @@ func (c *client) fetchExportOrigin(ctx context.Context) (export.Origin, error) {
 		Servers []struct{ URL, Description string }
 	}
 	o := export.Origin{Time: time.Now().UTC().Truncate(time.Second)}
-	err := c.call(ctx, http.MethodGet, api.Do.Meta.GetOpenAPI.Path, nil, &document)
+	err := c.call(ctx, http.MethodGet, api.Do.Meta.GetOpenAPI.Spec.Path, nil, &document)
 	for _, server := range document.Servers {
 		o.Region, o.URL = server.Description, server.URL
 	}

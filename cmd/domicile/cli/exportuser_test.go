@@ -81,7 +81,7 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 			!query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
-		if o.ID == api.Do.ExplainUserAccess.ID { // the export has the data behind it
+		if o.ID == api.Do.ExplainUserAccess.Spec.ID { // the export has the data behind it
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok ||

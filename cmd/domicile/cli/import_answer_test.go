@@ -158,7 +158,7 @@ func TestImport_sameAsReactivatesNobody(t *testing.T) {
 // An answer can give an account to an owner, so no key may import that cannot change owners.
 func TestImport_permissionIncludesChangingOwners(t *testing.T) {
 	t.Parallel()
-	caller := api.Caller{Authority: api.Do.ImportPart.MinAuthority, Permissions: []string{api.Do.ImportPart.Scope}}
+	caller := api.Caller{Authority: api.Do.ImportPart.Spec.MinAuthority, Permissions: []string{api.Do.ImportPart.Spec.Scope}}
 	if !caller.CanChangeOwners() {
 		t.Errorf("%+v may import, but not change owners", caller)
 	}

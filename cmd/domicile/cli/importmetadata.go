@@ -36,7 +36,7 @@ func fetchEntityID(ctx context.Context, c *client, o api.ImportOrganization, met
 		"dry_run": true, "trust_names": true, "organization": o, "connections": []any{map[string]any{"saml": metadata, "enabled": false}},
 	}
 	var out api.ImportOutcomes
-	if err := c.call(ctx, api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out); err != nil {
+	if err := c.call(ctx, api.Do.ImportPart.Spec.Method, api.Do.ImportPart.Spec.Path, part, &out); err != nil {
 		return "", err
 	}
 	outcome := out.Organization

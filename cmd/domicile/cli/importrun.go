@@ -84,7 +84,7 @@ func runImport(cmd *cobra.Command, t *target, c *client, plan *importfile.Plan, 
 // part invalid, sendPart marks the row as rejected instead of returning an error.
 func (r *importRun) sendPart(part api.ImportPart) (out api.ImportOutcomes, err error) {
 	part.DryRun, part.TrustNames, part.Regrant = part.DryRun || r.DryRun, part.TrustNames || r.flags.trustNames, r.flags.regrant
-	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Method, api.Do.ImportPart.Path, part, &out)
+	err = r.client.call(r.cmd.Context(), api.Do.ImportPart.Spec.Method, api.Do.ImportPart.Spec.Path, part, &out)
 	if errorStatus(err) == http.StatusBadRequest && len(part.Teams)+len(part.People) == 0 {
 		return api.ImportOutcomes{Organization: rejectedOutcome(err.Error())}, nil
 	}

@@ -136,7 +136,7 @@ func (s *scaler) transferLeadership(ctx context.Context, members []api.Member) e
 	err := errors.New("none of the remaining voters is reachable")
 	for _, m := range members {
 		if err != nil && m.Voter && m.State == "up" && !slices.Contains(s.nodesToRemove(), m.Node) {
-			err = s.region.call(ctx, http.MethodPost, api.Do.TransferLeader.Path+"?to="+m.Node, nil, nil)
+			err = s.region.call(ctx, http.MethodPost, api.Do.TransferLeader.Spec.Path+"?to="+m.Node, nil, nil)
 		}
 	}
 	return err

@@ -42,7 +42,7 @@ func newMoveCommand() *cobra.Command {
 func newMoveStepCommand[In any](
 	res resource[api.MoveStatus], verb string, o api.Operation[In, api.MoveStatus], flag, usage string,
 ) *cobra.Command {
-	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
+	cmd := &cobra.Command{Use: usageLine(verb, o.Spec), Short: o.Spec.Summary, Args: ValidateArgs(cobra.ExactArgs(1))}
 	file := cmd.Flags().String(flag, "", usage)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {

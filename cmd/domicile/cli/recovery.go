@@ -145,14 +145,14 @@ func sendRestoreRequest(
 	c, path, err := t.resolvePath(cmd, o.Spec, args)
 	if name, ok := errors.AsType[organizationNotFoundError](err); ok { // a deleted organization may still be in the backup
 		c, err = t.client()
-		path = strings.Replace(o.Path, ":id", url.PathEscape(string(name)), 1)
+		path = strings.Replace(o.Spec.Path, ":id", url.PathEscape(string(name)), 1)
 	}
 	if err != nil {
 		return result, err
 	}
 	c.enableRetriesDuringBackup()
 	defer showWaitingMessage(t.progress, "the region to read the backup and process the changes")()
-	err = c.forOperation(o.Spec).call(cmd.Context(), o.Method, path, in, &result)
+	err = c.forOperation(o.Spec).call(cmd.Context(), o.Spec.Method, path, in, &result)
 	return result, err
 }
 

@@ -58,7 +58,7 @@ func (c *client) resolveID(ctx context.Context, o api.Spec, organization, listPa
 	switch {
 	case kind == "user" && strings.HasSuffix(listPath, "/deleted-users"):
 		return c.resolveUser(ctx, organization, name, deletedUsers)
-	case kind == "user" && o.ID == api.Do.GetUser.ID:
+	case kind == "user" && o.ID == api.Do.GetUser.Spec.ID:
 		return c.resolveUser(ctx, organization, name, currentOrDeletedUsers)
 	case kind == "user":
 		return c.resolveUser(ctx, organization, name, currentUsers)

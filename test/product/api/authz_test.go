@@ -148,7 +148,7 @@ func TestAuthz_hidesResourcesOfOtherOrganizations(t *testing.T) {
 			env.T = t
 			before := snapshotOrg(env, theirs)
 			path := strings.Replace(expandPath(theirs, r.Path), string(theirs.ID), string(mine.ID), 1)
-			if r.ID == api.Do.ExplainUserAccess.ID {
+			if r.ID == api.Do.ExplainUserAccess.Spec.ID {
 				path += "?of=member"
 			}
 			want := http.StatusNotFound

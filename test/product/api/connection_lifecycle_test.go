@@ -190,7 +190,7 @@ func TestConnectionRequest_cannotBringBackReplacedProvider(t *testing.T) {
 
 	// Clients send back what they have read. That must bind the request to the new provider.
 	body, _ := json.Marshal(map[string]any{"saml": o.reload(r).SAML})
-	o.Call(api.Do.EditConnectionRequest.Method, "/connection-requests/"+r.ID, string(body), nil)
+	o.Call(api.Do.EditConnectionRequest.Spec.Method, "/connection-requests/"+r.ID, string(body), nil)
 	o.advance(r, "submit", "approve", "activate")
 	if c := o.stored(id); c.Issuer != "urn:next" || c.SAML.Attributes.Name != "cn" || c.SAML.MetadataURL != "" {
 		t.Errorf("the connection is %+v", c)
@@ -274,7 +274,7 @@ func TestConnectionRequest_survivesFirstSignInAndNewCertificate(t *testing.T) {
 	o.MustSignIn()
 	o.Connect(`"saml":{"attributes":{"email":"mail"}}`)
 	next := string(samltest.OtherKey().Certificate)
-	o.Call(api.Do.UpdateSAMLMetadata.Method, "/connections/"+id+strings.SplitN(api.Do.UpdateSAMLMetadata.Path, ":connection", 2)[1],
+	o.Call(api.Do.UpdateSAMLMetadata.Spec.Method, "/connections/"+id+strings.SplitN(api.Do.UpdateSAMLMetadata.Spec.Path, ":connection", 2)[1],
 		fmt.Sprintf(`{"certificates":%q}`, saml.EncodeCertificate(next)), nil)
 	o.advance(r, "activate")
 	got := o.stored(id)

@@ -168,20 +168,20 @@ const exampleChallenge = "Aeo1qv0n3Yk8TzWb6HcR2uLx9JdPf4SgMi7NaEoV5tKy"
 // observe does what a response calls for, such as publishing the DNS record.
 func (r *exampleReplay) observe(id string, body []byte) {
 	switch id {
-	case api.Do.ClaimDomain.ID:
+	case api.Do.ClaimDomain.Spec.ID:
 		record := decodeAs[api.Domain](r.t, body).Record
 		r.env.DNS.SetTXT(record.Name, record.Value)
-	case api.Do.CreateOrganization.ID:
+	case api.Do.CreateOrganization.Spec.ID:
 		r.org = decodeAs[api.Organization](r.t, body)
-	case api.Do.GetResidency.ID: // the report has the machine's time
+	case api.Do.GetResidency.Spec.ID: // the report has the machine's time
 		r.actual[r.env.Ledger.Now().Format(time.RFC3339)] = decodeAs[api.Residency](r.t, body).At.Format(time.RFC3339Nano)
-	case api.Do.PreviewProductLogin.ID: // The next example vouches, which needs the login and a challenge.
+	case api.Do.PreviewProductLogin.Spec.ID: // The next example vouches, which needs the login and a challenge.
 		r.env.MustDo(http.StatusOK, regiontest.AdminRequest{
 			Method: http.MethodPut, Path: "/api/v1/settings", Body: `{"product_login_url":"https://product.example/login"}`,
 		})
 		started := r.env.Do(regiontest.AdminRequest{Method: http.MethodGet, Path: "/login", Host: "us.example.com", Token: "-", NoRedirect: true})
 		r.actual[exampleChallenge] = regiontest.MustParseURL(r.t, started.Header.Get("Location")).Query().Get("challenge")
-	case api.Do.InviteUser.ID:
+	case api.Do.InviteUser.Spec.ID:
 		r.user = decodeAs[api.User](r.t, body)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOpenAPI_hasExamplesForOperationsInGuides(t *testing.T) {
-	hasExample := map[string]bool{api.Do.Meta.GetOpenAPI.ID: true} // the document is its own example
+	hasExample := map[string]bool{api.Do.Meta.GetOpenAPI.Spec.ID: true} // the document is its own example
 	for _, example := range readExamples(t) {
 		hasExample[example.Operation] = true
 	}

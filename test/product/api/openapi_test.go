@@ -50,7 +50,7 @@ type documentSchema struct {
 func fetchDocument(env *regiontest.Env) *document {
 	env.T.Helper()
 	return regiontest.FetchJSON[*document](&regiontest.AdminEnv{Env: env},
-		regiontest.AdminRequest{Method: "GET", Path: api.Do.Meta.GetOpenAPI.Path})
+		regiontest.AdminRequest{Method: "GET", Path: api.Do.Meta.GetOpenAPI.Spec.Path})
 }
 
 // content returns the body's only media type, or the zero value if there is no body.

@@ -345,7 +345,7 @@ func TestAttack56_stolenSessionCannotLinkIdentity(t *testing.T) {
 	stolen = e.CookiesMatching(victim, "domicile_session")
 	for _, r := range regiontest.APIRoutes() {
 		createsLink := r.Method != http.MethodGet && r.Method != http.MethodDelete
-		if strings.Contains(r.Path, "/links") && (r.MinAuthority > api.Owner || (createsLink && r.ID != api.Do.CreateLink.ID)) {
+		if strings.Contains(r.Path, "/links") && (r.MinAuthority > api.Owner || (createsLink && r.ID != api.Do.CreateLink.Spec.ID)) {
 			t.Errorf("%s %s", r.Method, r.Path)
 		}
 	}

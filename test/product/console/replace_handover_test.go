@@ -17,7 +17,7 @@ func TestHandover_isRefusedWhileAnOldCredentialWorks(t *testing.T) {
 			client := regiontest.MustRunAsOwner(m.Tenant, api.Do.CreateScimClient, api.NewScimClient{Name: "Okta"}, "").ID
 			m.switchSignIn()
 			env := regiontest.AdminEnv{Env: m.Tenant.Env}
-			method, path, _ := strings.Cut(api.Do.StartHandover.Endpoint(string(m.Tenant.ID), ""), " ")
+			method, path, _ := strings.Cut(api.Do.StartHandover.Spec.Endpoint(string(m.Tenant.ID), ""), " ")
 			handover := regiontest.AdminRequest{Method: method, Path: path}
 			if got := env.Do(handover); got.Status != http.StatusConflict || !strings.Contains(got.Body, token+", "+client) {
 				t.Fatalf("with the old credentials: %d %s", got.Status, got.Body)

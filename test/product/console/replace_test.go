@@ -279,7 +279,7 @@ func TestLeftovers_membershipCanBeRemovedThroughTheAPI(t *testing.T) {
 	list := func() []api.Leftover {
 		return regiontest.MustRunAsOwner(m.Tenant, api.Do.ListLeftovers, api.LeftoverQuery{Kind: api.LeftoverMembership}, "").Leftovers
 	}
-	method, path, _ := strings.Cut(api.Do.RemoveLeftover.Endpoint(string(m.Tenant.ID), list()[0].ID), " ")
+	method, path, _ := strings.Cut(api.Do.RemoveLeftover.Spec.Endpoint(string(m.Tenant.ID), list()[0].ID), " ")
 	env := regiontest.AdminEnv{Env: m.Tenant.Env}
 	env.MustDo(http.StatusNotFound, regiontest.AdminRequest{Method: method, Path: path + ":x"})
 	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: method, Path: path})

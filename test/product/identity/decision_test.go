@@ -296,7 +296,7 @@ func TestReusedRecord_showsTheFormerPersonInEvents(t *testing.T) {
 		return c.Do(regiontest.AdminRequest{Method: "GET", Path: c.Path + path}).Body
 	}
 	const events = "/events?after=oldest&page_size=1000"
-	_, snapshot, _ := strings.Cut(api.Do.GetSnapshot.Endpoint(string(c.ID), ""), c.Path)
+	_, snapshot, _ := strings.Cut(api.Do.GetSnapshot.Spec.Endpoint(string(c.ID), ""), c.Path)
 	regiontest.WantTexts(t, read(events), "Ann Lee", "!"+andre.name, "!"+andre.id)
 	regiontest.WantTexts(t, read(snapshot), "Ann Lee", "!"+andre.name, "!"+andre.id)
 	c.answerTruthfully(andre)

@@ -59,7 +59,7 @@ func TestLinks_showTheirEvidence(t *testing.T) {
 		if row := w.LastSignIn(); row.Evidence != "email" {
 			t.Errorf("the sign-in is %+v", row)
 		}
-		_, path, _ := strings.Cut(api.Do.SaveSignIns.Endpoint(string(w.ID), ""), " ")
+		_, path, _ := strings.Cut(api.Do.SaveSignIns.Spec.Endpoint(string(w.ID), ""), " ")
 		csv := w.Do(regiontest.AdminRequest{Method: "GET", Path: path}).Body
 		if !strings.Contains(csv, ",evidence,rule,") || !strings.Contains(csv, ",email,names,") {
 			t.Errorf("the CSV file is %q", csv)

@@ -144,7 +144,7 @@ func MustRunAsOwner[I, O any](tn *Tenant, op api.Operation[I, O], in I, id strin
 	tn.Env.T.Helper()
 	out, err := RunAs(tn, api.Owner, op, in, id)
 	if err != nil {
-		tn.Env.T.Fatalf("%s: %v", op.ID, err)
+		tn.Env.T.Fatalf("%s: %v", op.Spec.ID, err)
 	}
 	return out
 }

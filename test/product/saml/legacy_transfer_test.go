@@ -58,7 +58,7 @@ func newCluster(t *testing.T, region string) *regiontest.AdminEnv {
 }
 
 func destinationOf(env *regiontest.AdminEnv) api.Destination {
-	return regiontest.FetchJSON[api.Destination](env, regiontest.AdminRequest{Method: "GET", Path: api.Do.GetDestination.Path})
+	return regiontest.FetchJSON[api.Destination](env, regiontest.AdminRequest{Method: "GET", Path: api.Do.GetDestination.Spec.Path})
 }
 
 // sendArchive takes an archive to another cluster. It returns the response to the import, or to the export if that fails.
@@ -70,9 +70,9 @@ func sendArchive(o *regiontest.SAMLOrg, to *regiontest.AdminEnv, order api.Archi
 	}
 	lines := slices.Collect(strings.Lines(archive.Body))
 	for _, part := range lines[:len(lines)-1] {
-		to.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "POST", Path: api.Do.AddArchivePart.Path, Body: part})
+		to.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "POST", Path: api.Do.AddArchivePart.Spec.Path, Body: part})
 	}
-	return to.Do(regiontest.AdminRequest{Method: "POST", Path: api.Do.ImportArchive.Path, Body: `{"index":` + lines[len(lines)-1] + `}`})
+	return to.Do(regiontest.AdminRequest{Method: "POST", Path: api.Do.ImportArchive.Spec.Path, Body: `{"index":` + lines[len(lines)-1] + `}`})
 }
 
 func consentToMove(o *regiontest.SAMLOrg, to *regiontest.AdminEnv) {
@@ -272,7 +272,7 @@ func TestAttack83_legacyEntityIDCannotBeTakenAtTheSameProvider(t *testing.T) {
 		"import": func(t *testing.T, acme *regiontest.SAMLOrg) *regiontest.SAMLOrg {
 			globex := acme.AddSAMLOrg("globex")
 			got := globex.Do(regiontest.AdminRequest{
-				Method: "POST", Path: api.Do.ImportPart.Path,
+				Method: "POST", Path: api.Do.ImportPart.Spec.Path,
 				Body: `{"organization":{"known_as":"globex"},"connections":[` + connectionBody(acme.IdP) + `]}`,
 			})
 			if !strings.Contains(got.Body, "already has this legacy entity ID") || slices.Collect(globex.State().Connections()) != nil {
