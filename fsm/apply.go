@@ -227,12 +227,16 @@ var handlers = map[command.Kind]applyFunc{
 }
 
 // typedHandler adapts a function that takes a concrete payload type to an applyFunc.
+//
+//go:noinline
 func typedHandler[P command.Payload](apply func(*txn, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) { return apply(tx, p.(P)) }
 }
 
 // orgHandler is like typedHandler, but also passes the command's organization to the wrapped function. It rejects the
 // command if the organization does not exist.
+//
+//go:noinline
 func orgHandler[P command.Payload](apply func(*txn, *state.Organization, P) (command.Result, *directory.Error)) applyFunc {
 	return func(tx *txn, p command.Payload) (command.Result, *directory.Error) {
 		o, refusal := tx.writableOrganization()

@@ -21,9 +21,9 @@ import (
 
 // routeHandler wraps a route in the common middleware. It precomputes everything that does not depend on the request.
 type routeHandler struct {
-	*server
-	route route
-	span  serverSpan
+	server *server
+	route  route
+	span   serverSpan
 	classState
 }
 
@@ -64,7 +64,7 @@ func (srv *server) stateOfClass(cl *routeClass) classState {
 }
 
 func (rh *routeHandler) serve(c *gin.Context) {
-	start := rh.Now()
+	start := rh.server.Now()
 	ctx := c.Request.Context()
 	if timeout := rh.route.class.timeout; timeout > 0 {
 		var cancel context.CancelFunc
@@ -72,28 +72,28 @@ func (rh *routeHandler) serve(c *gin.Context) {
 		defer cancel()
 	}
 	event := telemetry.NewEvent(c.Request.Method, rh.route.path)
-	ctx, span := rh.startSpan(ctx, rh.span.spanName(c.Request), c.Request, event)
+	ctx, span := rh.server.startSpan(ctx, rh.span.spanName(c.Request), c.Request, event)
 	ctx = telemetry.WithEvent(ctx, event)
 	c.Request = c.Request.WithContext(ctx)
 	rh.metrics.StartRequest()
 	defer func() {
 		recovered := recover()
 		if recovered != nil {
-			rh.writeError(c, rh.route.class.protocol, rh.handlePanic(ctx, recovered))
+			rh.server.writeError(c, rh.route.class.protocol, rh.handlePanic(ctx, recovered))
 		}
 		status := c.Writer.Status()
 		event.SetStatus(status)
 		rh.span.end(span, c.Request, status)
-		took := rh.Now().Sub(start)
+		took := rh.server.Now().Sub(start)
 		rh.metrics.EndRequest(c.Request.Method, status, took)
-		rh.events.LogEvent(ctx, event, took)
+		rh.server.events.LogEvent(ctx, event, took)
 		if recovered != nil && (recovered == http.ErrAbortHandler || c.Writer.Size() > 0 && !c.IsAborted()) {
 			panic(http.ErrAbortHandler) // abort the connection so that a partial response does not look complete
 		}
 	}()
 	rh.setHeadersAndLimitBody(c, telemetry.RequestID(ctx))
 	if err := rh.route.handler(c); err != nil {
-		rh.writeError(c, rh.route.class.protocol, err)
+		rh.server.writeError(c, rh.route.class.protocol, err)
 	}
 }
 
@@ -104,7 +104,7 @@ func (rh *routeHandler) setHeadersAndLimitBody(c *gin.Context, requestID string)
 		h[field.name] = field.value
 	}
 	h["X-Request-Id"] = []string{requestID}
-	if rh.Ready != nil && rh.Ready() != nil {
+	if rh.server.Ready != nil && rh.server.Ready() != nil {
 		h["Connection"] = []string{"close"}
 	}
 	limitBody(c, rh.route.class)
@@ -118,7 +118,7 @@ func (rh *routeHandler) handlePanic(ctx context.Context, recovered any) error {
 		if err, ok := recovered.(runtime.Error); ok {
 			text = err.Error()
 		}
-		rh.Logger.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.String("route", rh.route.path),
+		rh.server.Logger.LogAttrs(ctx, slog.LevelError, "handler panicked", slog.String("route", rh.route.path),
 			slog.String("fault", text), slog.String("stack", string(debug.Stack())))
 	}
 	return directory.Errorf(directory.KindInternal, "", "")

@@ -33,7 +33,7 @@ const (
 // scimAPI is the HTTP layer of the SCIM service. It handles media types, bodies, headers and status codes. The SCIM
 // engine interprets the request.
 type scimAPI struct {
-	*server
+	server    *server
 	engine    *scim.Engine
 	large     *largeBodySlots
 	canonical []route // routes as spelled in RFC 7644, for case-insensitive matching
@@ -97,7 +97,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 	if err != nil {
 		return actor, err
 	}
-	if wait := s.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
+	if wait := s.server.Limiter.Admit(c.Request.Context(), string(actor.Organization), actor.Rate); wait > 0 {
 		s.engine.Recorder.RecordThrottling(actor.Organization)
 		return actor, rateLimitError(wait,
 			"the organization has exceeded its rate limit, so the request was not processed; retry after the number of seconds in the Retry-After header")
@@ -108,7 +108,7 @@ func (s *scimAPI) authenticate(c *gin.Context) (scim.Actor, error) {
 // clientIP returns the client's IP address. If no proxies are trusted, it saves time by not parsing the forwarding
 // header.
 func (s *scimAPI) clientIP(c *gin.Context) string {
-	if len(s.TrustedProxies) > 0 {
+	if len(s.server.TrustedProxies) > 0 {
 		return c.ClientIP()
 	}
 	host, _, err := net.SplitHostPort(c.Request.RemoteAddr)

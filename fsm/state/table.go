@@ -18,6 +18,7 @@ import (
 // organization, but may also have region-wide indexes.
 //
 // P is a pointer to the record type, so that the compiler generates the code once instead of once per record type.
+// Every method declares a tree.OnDemand parameter. See "Build time" in fsm/DESIGN.md.
 type table[P any] struct {
 	frame   byte // frame tag in snapshots, and index into recordSets
 	fields  func(wire.Fields, P)
@@ -55,7 +56,7 @@ type table[P any] struct {
 
 	newRecord func() P
 	clone     func(P) P
-	newSet    func() *recordSet[P] // a field rather than a method, so that importing packages do not recompile the B-tree
+	newSet    func() *recordSet[P] // a field, so that importing packages do not compile the B-tree
 	emptySet  *recordSet[P]        // used for reads in a store that has no records yet
 	part      anyTable             // the table as a part of a snapshot
 }

@@ -105,9 +105,12 @@ type Operation[In, Out any] struct {
 	_    [0]*Out
 }
 
-// Allows is short for o.Spec.Allows. The unused type parameter is always inferred. It makes the
+// onDemand constrains an unused type parameter, which is always inferred. The parameter makes a
 // method generic, so that it is compiled only where it is called.
-func (o Operation[In, Out]) Allows[_ struct{}](caller Caller) bool { return o.Spec.Allows(caller) }
+type onDemand interface{ struct{} }
+
+// Allows is short for o.Spec.Allows.
+func (o Operation[In, Out]) Allows[_ onDemand](caller Caller) bool { return o.Spec.Allows(caller) }
 
 // Spec is the non-generic description of an operation. It is built from the struct tags that are documented on
 // Operations.
@@ -278,6 +281,8 @@ type Handler struct {
 }
 
 // Bind returns a Handler that runs operation o with the given method.
+//
+//go:noinline
 func Bind[In, Out any](o Operation[In, Out], method Method[In, Out]) Handler {
 	return Handler{o.Spec, method, func(ctx context.Context, call Call, read func(any) error) (any, error) {
 		in, out := new(In), new(Out)
@@ -296,6 +301,8 @@ type Runner interface {
 }
 
 // Run checks the caller's permission and then runs operation o.
+//
+//go:noinline
 func Run[In, Out any](ctx context.Context, runner Runner, o Operation[In, Out], call Call, in In) (Out, error) {
 	handler, err := runner.Authorize(o.Spec, call)
 	if err != nil {

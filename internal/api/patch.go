@@ -31,7 +31,7 @@ func (p *Patch[T]) UnmarshalJSON(data []byte) (err error) {
 }
 
 // Apply returns a copy of the given value with the patch applied. The copy shares no memory with the original.
-func (p Patch[T]) Apply(current T) (next T, err error) {
+func (p Patch[T]) Apply[_ onDemand](current T) (next T, err error) {
 	err = applyFields(p.fields, current, &next)
 	return next, err
 }
@@ -54,7 +54,7 @@ func applyFields(patch map[string]any, current, next any) error {
 }
 
 // FieldNames returns the sorted JSON names of the top-level fields that the patch sets.
-func (p Patch[T]) FieldNames() []string { return slices.Sorted(maps.Keys(p.fields)) }
+func (p Patch[T]) FieldNames[_ onDemand]() []string { return slices.Sorted(maps.Keys(p.fields)) }
 
 // ZeroValue returns the zero value of T, so that callers can find out which type is being patched.
 func (Patch[T]) ZeroValue() any { return *new(T) }
