@@ -9,9 +9,10 @@ COMMIT := $(shell test -e .git && git -c safe.directory='*' rev-parse HEAD 2>/de
 export CGO_ENABLED := 0
 export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -tags=nomsgpack
 # Only debuggers need DWARF; stack traces and profiles do not. Leaving it out shortens the build. make build DEBUG=1 keeps it.
+# Test binaries also lack the symbol table.
 DEBUG :=
 ifndef DEBUG
-export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-w
+export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-s
 endif
 LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 # PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
@@ -98,33 +99,44 @@ image-check: image ## run three nodes from the image with runc, and provision an
 	. deploy/package/version.sh; $(GO) run -exec 'unshare --net --pid --fork --kill-child --mount-proc' ./test/image -image "bin/$$(image_file $(ARCH))"
 
 .PHONY: run
-run: build ## run two regions with sample data, a demo identity provider and a mail sink locally (domicile dev)
+run: ## run two regions with sample data, a demo identity provider and a mail sink locally (domicile dev)
+	@test -x $(BIN) || echo "The first build takes some minutes. Later ones compile only what has changed."
+	@$(MAKE) --no-print-directory build
 	$(BIN) dev --sample-data $(ARGS)
 
+# $(call run-tests,TAGS,PACKAGES,DIRECTORY,FLAGS) tests packages. Linking takes longer than most tests do, so the
+# test binaries stay in the directory, where go test reuses those that are up to date. Their names must differ, so
+# a package whose name is taken goes into the next batch.
+run-tests = set -o pipefail; $(GO) list $(1) $(2) | \
+  awk -F/ '{ n = ++seen[$$NF]; batch[n] = batch[n] " " $$0 } END { for (n = 1; n in batch; n++) print "-o $(3)/" n "/" batch[n] }' | \
+  xargs -r -L1 $(GO) test $(1) -count=1 -timeout 20m -vet=off -p 4 $(4)
+check test generated 
 .PHONY: check
-# Linking would take half of the time, so the test binaries stay in bin/tests, where go test reuses those that are up to date. Their
-# names must differ, so a package whose name is taken goes into the next batch.
 # The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
-check: export GOGC := 300
 check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(subst ...,%,$(SLOW_SUITES)))),$(or $(TESTED),$(error go list has failed)))
 check: TESTED = $(shell $(GO) list -buildvcs=false $(TIER) -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 check: TIER = $(if $(SLOW),$(ALL_TIERS))
 check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, and SLOW=1 lets it be a slow one
-	@set -o pipefail; $(GO) list $(TIER) $(PKG) | \
-	  awk -F/ '{ n = ++seen[$$NF]; batch[n] = batch[n] " " $$0 } END { for (n = 1; n in batch; n++) print "-o bin/tests/" n "/" batch[n] }' | \
-	  xargs -r -L1 $(GO) test $(or $(TIER),-short -exec 'env PATH=') -count=1 -vet=off -p 4 -run '$(subst ','\'',$(value RUN))' | \
+	@$(call run-tests,$(TIER),$(PKG),bin/tests/$(if $(SLOW),all,quick),$(if $(SLOW),,-short -exec 'env PATH=') $(RUN_FLAG)) | \
 	  awk '{ print; fflush() } /^(ok|FAIL)/ && !/no tests to run/ { ran = 1 } END { if (!ran) { print "no test matches; a slow test needs SLOW=1"; exit 1 } }'
 
+test generated: export DOMICILE_BINARY := $(CURDIR)/$(BIN)
+
 .PHONY: test
-# Suites that run real processes mostly wait, so they start first and overlap with the others. lint has already run vet.
-test: export GOGC := 300
-test: test-programs build lint ## run all tests: unit, architecture, and SCIM and sign-in against real processes
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) test $(ALL_TIERS) -count=1 -timeout 20m -vet=off -p 4 $(addprefix ./,$(SLOW_SUITES)) ./cluster ./...
-	DOMICILE_BINARY=$(CURDIR)/$(BIN) $(GO) -C test/bench test -count=1 -vet=off -run '^TestSweep_' .
+# Suites that run real processes mostly wait, so they start first and overlap with the others.
+test: export DOMICILE_CLOCKSHIFT_BINARY := $(CURDIR)/bin/tests/domicile-clockshift
+test: test-programs build ## run all tests: unit, architecture, and SCIM and sign-in against real processes
+	$(GO) build -tags=nomsgpack,clockshift -o $(DOMICILE_CLOCKSHIFT_BINARY) ./cmd/domicile
+	@$(call run-tests,$(ALL_TIERS),$(addprefix ./,$(SLOW_SUITES)) ./cluster ./...,bin/tests/all,-short)
+	$(GO) -C test/bench test -o $(CURDIR)/bin/tests/ -count=1 -vet=off -run '^TestSweep_' .
+
+.PHONY: generated
+generated: PKG = $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'tier\.Count[[(]' ./*)))
+generated: test-programs build ## run the packages that have generated tests, with all of their seeds; PKG=./fsm runs one
+	@$(call run-tests,$(ALL_TIERS),$(PKG),bin/tests/all)
 
 .PHONY: race
 race: export CGO_ENABLED := 1
-race: export GOGC := 300
 # raft 1.8.0 reads a node's entry without locking while its address changes (updateLastAppended), so only make test runs that test.
 race: SKIP := TestMembership_survivesAddressChanges
 # These tests would take minutes here, so only make test runs them. Shorter tests cover their concurrent parts.
@@ -134,9 +146,11 @@ race: SKIP += TestRollback_survivorKeepsTheLostWriteAndIsExcluded Test.*(Is|Was|
 race: SKIP += TestSyncLog_evictionIsDeterministicAcrossRestore TestSyncLog_keepsEarlierDaysDuringLargeSync
 race: SKIP += TestFullLogs_.* TestRetention_.* TestLog_behavesLikePlainList TestRegionSessionEvents_stayWithinLimit TestRefresh_.*24000.*
 race: SKIP += TestPutProvider_alwaysHasRoomForIssuersInUse
-race: ## test the concurrent packages with the race detector
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -skip '^($(subst $() ,|,$(SKIP)))$$' ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./events/... ./admin ./admin/connection ./admin/move ./admin/recovery ./cmd/domicile/node/jobs ./httpapi/limit
-	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 20m -vet=off -p 3 -run '$(HTTP_TESTS)' ./httpapi ./httpapi/openapi ./service/apischema ./console ./test/product/...
+race: PKG = ./cluster/... ./internal/seal ./internal/telemetry ./fsm/... ./scim ./oidc/... ./events/... ./admin ./admin/connection
+race: PKG += ./admin/move ./admin/recovery ./cmd/domicile/node/jobs ./httpapi ./httpapi/limit ./httpapi/openapi ./service/apischema
+race: PKG += ./console ./test/product/...
+race: ## test the concurrent packages with the race detector; PKG=./cluster RUN=Name selects some tests
+	$(GO) test $(ALL_TIERS) -race -count=1 -timeout 30m -vet=off -p 3 $(RUN_FLAG) -skip '^($(subst $() ,|,$(SKIP)))$$' $(PKG)
 
 .PHONY: lint
 lint: ## run gofmt, vet and staticcheck on every module
@@ -187,7 +201,6 @@ attacks: ## list known attacks and the OpenID Foundation's test modules, each wi
 .PHONY: chaos
 chaos: build strace postgresql ## run two regions under load while killing, pausing and partitioning leaders, and failing and filling their disks
 	$(GO) run ./test/chaos -binary $(BIN) $(ARGS)
-	$(if $(ARGS),,$(MAKE) --no-print-directory message-order chart)
 
 .PHONY: guarantees
 guarantees: ## test the access guarantees with random operations and new seeds for DURATION (default 30m)

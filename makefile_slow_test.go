@@ -3,9 +3,11 @@
 package domicile_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -15,6 +17,33 @@ func TestMakeCheck_failsIfNoTestMatches(t *testing.T) {
 		out, err := exec.CommandContext(t.Context(), "make", "check", "PKG=./internal/message", "RUN="+pattern).CombinedOutput()
 		if (err == nil) != wantPass || strings.Contains(string(out), "no test matches") == wantPass {
 			t.Errorf("RUN=%s: %v\n%s", pattern, err, out)
+		}
+	}
+}
+
+func TestRelease_continuesAfterFailureAndRepeatsSingleChecks(t *testing.T) {
+	script, err := os.ReadFile(".ci/release")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	release := filepath.Join(dir, ".ci", "release")
+	if err := errors.Join(os.Mkdir(filepath.Dir(release), 0o700), os.WriteFile(release, script, 0o600),
+		os.WriteFile(filepath.Join(dir, "Makefile"), []byte("race:\n\tfalse\n%:\n\ttrue\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for args, test := range map[string]struct {
+		status int
+		want   string // a pattern for the output
+	}{
+		"":             {1, `(?s)\ncheck +passed.*\nrace +FAILED.*\nfuzz +passed.*run: .ci/release race\n$`},
+		"chart fuzz":   {0, `time\nchart +passed.*\nfuzz +passed.*\n$`},
+		"chart absent": {2, `^usage: `},
+	} {
+		cmd := exec.CommandContext(t.Context(), "bash", append([]string{release}, strings.Fields(args)...)...)
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != test.status || !regexp.MustCompile(test.want).Match(out) {
+			t.Errorf("%q: %v\n%s", args, err, out)
 		}
 	}
 }

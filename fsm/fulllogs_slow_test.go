@@ -12,6 +12,7 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
+	"domicile/test/tier"
 )
 
 // busyLedger writes so much to an organization that every log and the feed overflow, and erases people in between.
@@ -117,16 +118,17 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 	const path = "testdata/full_logs_14.digests"
 	l := newBusyLedger(t, levels.V0_19)
 	var got strings.Builder
-	for i := range 480 {
+	steps := tier.Count(160, 480)
+	for i := range steps {
 		if l.step(); i%20 == 19 {
 			fmt.Fprintf(&got, "%x\n", l.fsm.View().Digest())
 		}
-		if i == 300 {
+		if i == steps*5/8 {
 			l.fsm = cloneViaSnapshot(t, l.fsm)
 		}
 	}
 	want, err := os.ReadFile(path)
-	if err != nil || got.String() != string(want) {
+	if err != nil || !strings.HasPrefix(string(want), got.String()) {
 		t.Errorf("the digests differ from %s (%v):\n%s", path, err, &got)
 	}
 }

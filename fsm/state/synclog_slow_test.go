@@ -8,6 +8,7 @@ import (
 
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
+	"domicile/test/tier"
 )
 
 var (
@@ -76,7 +77,7 @@ func TestSyncLog_keepsEarlierDaysDuringLargeSync(t *testing.T) {
 // A node that was restored from a snapshot drops the same rows as the other nodes.
 func TestSyncLog_evictionIsDeterministicAcrossRestore(t *testing.T) {
 	p := newSyncLogFixture(t)
-	for day := range 40 {
+	for day := range tier.Count(12, 40) { // The log is full after ten days.
 		p.appendRows(directory.BaseSyncChangeLimit/10+day, "change", changedRow)
 		p.appendRows(directory.MaxSyncIdle/7, "idle", idleRow)
 		p.appendRows(directory.MaxSyncFailures/9, "failure", failedRow)

@@ -42,8 +42,8 @@
 // Each step has a kind and a seed, and chooses its actor and arguments from the current state. A sequence therefore
 // stays valid when steps are removed, which lets the test shorten a failing sequence.
 //
-//	go test ./test/guarantees                      # the fixed seeds that make test uses
-//	go test ./test/guarantees -short               # the first few of them, as in make check
+//	go test ./test/guarantees                      # the fixed seeds that make generated uses
+//	go test ./test/guarantees -short               # the first few of them, as in make test
 //	go test ./test/guarantees -seed 17             # one seed
 //	make guarantees                                # new seeds for 30 minutes
 //	make guarantees ARGS="-steps 170 -shorten=false" # longer histories, which find rare faults sooner

@@ -184,7 +184,7 @@ func (totals *resultTotals) add(r runResult) bool {
 
 func TestGuarantees(t *testing.T) {
 	t.Parallel()
-	first, count := *firstSeed, tier.Count[uint64](3, coveringSeeds)
+	first, count := *firstSeed, tier.Count[uint64](6, coveringSeeds)
 	if *onlySeed != 0 {
 		first, count = *onlySeed, 1
 	}

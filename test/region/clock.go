@@ -3,21 +3,15 @@ package region
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 )
 
-// BuildWithClockShift builds a binary in dir whose nodes follow Node.ShiftClock, and returns its path.
+// BuildWithClockShift builds a binary in dir whose nodes follow Node.ShiftClock, and returns its path. If the
+// environment variable DOMICILE_CLOCKSHIFT_BINARY is set, it returns that binary instead.
 func BuildWithClockShift(ctx context.Context, dir string) (string, error) {
-	binary := filepath.Join(dir, "domicile-clockshift")
-	out, err := exec.CommandContext(ctx, "go", "build", "-tags=nomsgpack,clockshift", "-o", binary, "domicile/cmd/domicile").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build the binary: %w: %s", err, out)
-	}
-	return binary, nil
+	return findOrBuild(ctx, "DOMICILE_CLOCKSHIFT_BINARY", filepath.Join(dir, "domicile-clockshift"), "-tags=nomsgpack,clockshift")
 }
 
 func (n *Node) clockShiftFile() string { return filepath.Join(n.dir, "clock-shift") }

@@ -435,15 +435,15 @@ func RunBinary(ctx context.Context, binary string, args ...string) error {
 // Build builds the domicile binary in dir and returns its path. If the environment variable DOMICILE_BINARY is set,
 // Build returns that binary instead.
 func Build(ctx context.Context, dir string) (string, error) {
-	if binary := os.Getenv("DOMICILE_BINARY"); binary != "" {
+	return findOrBuild(ctx, "DOMICILE_BINARY", filepath.Join(dir, "domicile"))
+}
+
+// findOrBuild returns the binary that an environment variable names, or else builds one at the given path.
+func findOrBuild(ctx context.Context, variable, path string, flags ...string) (string, error) {
+	if binary := os.Getenv(variable); binary != "" {
 		return filepath.Abs(binary)
 	}
-	binary := filepath.Join(dir, "domicile")
-	out, err := exec.CommandContext(ctx, "go", "build", "-o", binary, "domicile/cmd/domicile").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build the binary: %w: %s", err, out)
-	}
-	return binary, nil
+	return path, RunBinary(ctx, "go", slices.Concat([]string{"build", "-o", path}, flags, []string{"domicile/cmd/domicile"})...)
 }
 
 // listenAddresses holds the host:port addresses of a node's listeners.

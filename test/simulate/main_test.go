@@ -12,6 +12,7 @@ import (
 	"domicile/internal/seal"
 	"domicile/scim/simulate"
 	"domicile/test/region"
+	"domicile/test/tier"
 )
 
 // binary is built once for all tests.
@@ -120,10 +121,11 @@ func TestSimulate_succeedsForEveryDialect(t *testing.T) {
 	for _, d := range simulate.Dialects() {
 		group.run(d.Name, func(t *testing.T) {
 			f := newFixture(t, r, d.Name)
-			c := f.config(d, 200, 20)
+			scale := tier.Count(1, 4)
+			c := f.config(d, 50*scale, 4+4*scale)
 			report := runSimulation(t, c)
 			requireNoDifferences(t, report)
-			if report.Users < 200 || d.SupportsGroups() && (report.Groups < 15 || report.Memberships < 60) ||
+			if report.Users < c.Users || d.SupportsGroups() && (report.Groups < c.Groups*3/4 || report.Memberships < 15*scale) ||
 				report.Retries > 0 {
 				t.Errorf("%d users, %d groups, %d memberships, %d retries", report.Users, report.Groups,
 					report.Memberships, report.Retries)

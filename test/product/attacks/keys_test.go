@@ -16,6 +16,7 @@ import (
 	"domicile/internal/seal"
 	"domicile/oidc"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // tokenForger is an HTTP transport that simulates a compromised token endpoint. It returns a forged ID token for any
@@ -66,8 +67,8 @@ func newForgedJWT(kind string, claims map[string]any) string {
 func TestAttack42_limitsKeyFetchesUnderLoad(t *testing.T) {
 	t.Parallel()
 	const duration, refetchInterval = 150 * time.Second, 30 * time.Second
-	const count = 10_000
-	step := duration / count
+	count := tier.Count(1000, 10_000)
+	step := duration / time.Duration(count)
 	e := regiontest.NewEnv(t, false)
 	e.Ledger.Stop(time.Now()) // real time would allow more fetches on a slow machine
 	acme := e.AddTenant("acme", "acme.example")

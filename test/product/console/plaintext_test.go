@@ -28,8 +28,8 @@ var (
 	labeledID = regexp.MustCompile(`(?s)<dt>[^<]*(ID|Reference)</dt><dd.*?</dd>|<tr><td>[^<]*ID</td>.*?</tr>|\bID (<bdi>)?` + idPattern +
 		`|<span class="copy">.*?</span>|<pre tabindex="0">.*?</pre>`)
 	// bareID does not match a part of a URL.
-	bareID             = regexp.MustCompile(`.{0,60}[^/0-9a-f]` + idPattern + `\b`)
-	recommendedCommand = regexp.MustCompile(`.{0,60}\bdomicile [a-z]+`)
+	bareID             = regexp.MustCompile(`[^/0-9a-f]` + idPattern + `\b`)
+	recommendedCommand = regexp.MustCompile(`\bdomicile [a-z]+`)
 	// offlineCommand matches what an auditor runs on downloaded files, for which no button can exist.
 	offlineCommand = regexp.MustCompile(`domicile access[ a-z-]* (verify|compare|diff)`)
 	pageLink       = regexp.MustCompile(`<a [^>]*href="([^"#]+)`)
@@ -48,10 +48,10 @@ func wantNamesAndButtons(t *testing.T, env *regiontest.AdminEnv, caller regionte
 		if !strings.HasPrefix(page.Header.Get("Content-Type"), "text/html") {
 			continue
 		}
-		if found := recommendedCommand.FindString(offlineCommand.ReplaceAllString(regiontest.MainText(page), "")); found != "" {
+		if found := findWithContext(recommendedCommand, offlineCommand.ReplaceAllString(regiontest.MainText(page), "")); found != "" {
 			t.Errorf("%s recommends a command: %s", caller.Path, found)
 		}
-		if found := bareID.FindString(regiontest.MainText(regiontest.Reply{Body: labeledID.ReplaceAllString(page.Body, "")})); found != "" {
+		if found := findWithContext(bareID, regiontest.MainText(regiontest.Reply{Body: labeledID.ReplaceAllString(page.Body, "")})); found != "" {
 			t.Errorf("%s shows a bare ID: %s", caller.Path, found)
 		}
 		base, _ := url.Parse(caller.Path)
@@ -69,6 +69,15 @@ func wantNamesAndButtons(t *testing.T, env *regiontest.AdminEnv, caller regionte
 		}
 	}
 	return kinds
+}
+
+// findWithContext returns the first match and the text before it. Matching that text with the pattern would be much slower.
+func findWithContext(pattern *regexp.Regexp, text string) string {
+	match := pattern.FindStringIndex(text)
+	if match == nil {
+		return ""
+	}
+	return text[max(0, match[0]-60):match[1]]
 }
 
 // newSampleEnv returns a region with the sample data of "domicile dev", and the session of an owner.
