@@ -232,7 +232,7 @@ func (n *Node) AwaitReady(ctx context.Context) error {
 
 // AwaitNotReady waits until /readyz fails and the response contains the given text. It returns an error if the node becomes ready.
 func (n *Node) AwaitNotReady(ctx context.Context, text string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, defaultStartTimeout)
 	defer cancel()
 	for {
 		_, body, _ := n.get(ctx, n.Ops+"/readyz")

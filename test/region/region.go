@@ -41,6 +41,8 @@ type Options struct {
 	// If Relays is true, peer connections go through relays, so that Isolate can partition a node. This requires Linux,
 	// and all nodes must run on this machine.
 	Relays bool
+	// StartTimeout is how long the region may take to become ready. It defaults to a minute.
+	StartTimeout time.Duration
 	// Launcher, if not nil, returns a command prefix that runs the binary in the environment of node n.
 	Launcher func(n int) []string
 	// Expose takes the loopback address of an identity provider and returns an HTTPS URL for it. The nodes can reach
@@ -58,8 +60,7 @@ type Region struct {
 	relays *relaySet // nil if nodes connect to each other directly
 }
 
-// startTimeout is how long a region may take to become ready.
-const startTimeout = 60 * time.Second
+const defaultStartTimeout = time.Minute
 
 // Start creates the keys and configuration files, starts all nodes, and waits until they are ready. It then calls
 // ApplyDevSettings, which enables SCIM for new organizations and turns off rate limiting.
@@ -72,7 +73,7 @@ func Start(ctx context.Context, o Options) (*Region, error) {
 		return nil, errors.Join(err, r.Close())
 	}
 	// On a busy machine, an election can follow the first.
-	for deadline := time.Now().Add(startTimeout); ; time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(r.StartTimeout); ; time.Sleep(100 * time.Millisecond) {
 		err := r.AdminAPI(r.Nodes[0]).ApplyDevSettings(ctx)
 		if err == nil {
 			return r, nil
@@ -90,6 +91,9 @@ func Prepare(ctx context.Context, o Options) (*Region, error) {
 	}
 	if o.Size == 0 {
 		o.Size = 3
+	}
+	if o.StartTimeout == 0 {
+		o.StartTimeout = defaultStartTimeout
 	}
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return nil, err
@@ -232,7 +236,7 @@ func (r *Region) StartNodes(ctx context.Context, nodes ...*Node) error {
 
 // AwaitReady waits until every node is ready.
 func (r *Region) AwaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.StartTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
 		if err := node.AwaitReady(ctx); err != nil {
@@ -269,7 +273,7 @@ func (r *Region) AwaitLevel(ctx context.Context, want uint64) error {
 // AwaitSigningKeys waits until every node publishes a key for ID tokens. The leader creates that key first and the other
 // signing keys right after it, shortly after a new region has become ready.
 func (r *Region) AwaitSigningKeys(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.StartTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
 		for {
@@ -288,7 +292,7 @@ func (r *Region) AwaitSigningKeys(ctx context.Context) error {
 
 // AwaitVoters waits until every node knows that all nodes are voters. A node that has joined is ready before it may vote.
 func (r *Region) AwaitVoters(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.StartTimeout)
 	defer cancel()
 	for _, node := range r.Nodes {
 		for {
@@ -312,7 +316,7 @@ func (r *Region) AwaitVoters(ctx context.Context) error {
 
 // AwaitMatchingState waits until every node has confirmed that all nodes have the same full state, and no node is excluded.
 func (r *Region) AwaitMatchingState(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.StartTimeout)
 	defer cancel()
 	for {
 		confirmed := 0

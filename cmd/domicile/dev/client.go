@@ -4,31 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
+	"os"
 	"time"
 
 	"domicile/internal/pause"
 	"domicile/test/region"
 )
 
-const (
-	// waitTimeout is how long the start waits for one request or condition.
-	waitTimeout = 10 * time.Minute
-	// progressInterval is the time between the messages about such a wait.
-	progressInterval = 5 * time.Second
-)
+// waitTimeout is how long the start waits for one request or condition.
+const waitTimeout = 10 * time.Minute
 
 // client sends the requests of a start. On a slow machine, a region elects new leaders and responds with 503 meanwhile,
 // so the client waits and tries again.
-type client struct {
-	api      region.API
-	progress io.Writer
-}
+type client struct{ api region.API }
 
 // do sends a request that does no harm if it is applied twice.
 func (c client) do(ctx context.Context, method, path string, body, out any) error {
-	return c.retry(ctx, func() error { return c.api.Do(ctx, method, path, body, out) })
+	return retry(ctx, func() error { return c.api.Do(ctx, method, path, body, out) })
 }
 
 // create sends a POST, and returns the ID of the new resource. A write that got 503 may have been applied, so create
@@ -36,7 +29,7 @@ func (c client) do(ctx context.Context, method, path string, body, out any) erro
 func (c client) create(ctx context.Context, path string, body any, find func() (id string, err error)) (string, error) {
 	var created struct{ ID string }
 	mayExist := false
-	err := c.retry(ctx, func() (err error) {
+	err := retry(ctx, func() (err error) {
 		if mayExist {
 			if created.ID, err = find(); created.ID != "" || err != nil {
 				return err
@@ -57,38 +50,33 @@ func (c client) exists(ctx context.Context, path string) (bool, error) {
 	return err == nil, err
 }
 
-// retry calls send until its result is not a 503.
-func (c client) retry(ctx context.Context, send func() error) error {
-	return c.poll(ctx, "a busy region", func() (bool, error) {
-		err := send()
-		return !region.HasStatus(err, http.StatusServiceUnavailable), err
-	})
-}
-
 // await reads a resource until it meets a condition.
-func (c client) await[T any](ctx context.Context, subject, path string, isMet func(T) bool) error {
-	return c.poll(ctx, subject, func() (bool, error) {
+func (c client) await[T any](ctx context.Context, path string, isMet func(T) bool) error {
+	return poll(ctx, func() (bool, error) {
 		var resource T
 		err := c.do(ctx, http.MethodGet, path, nil, &resource)
 		return err != nil || isMet(resource), err
 	})
 }
 
-// poll calls try until it is done, and returns its last error. Meanwhile, it says what the start is waiting for.
-func (c client) poll(ctx context.Context, subject string, try func() (done bool, err error)) error {
-	start, delays := time.Now(), pause.NewBackoff(20*time.Millisecond, 500*time.Millisecond)
-	for reported := start; ; {
+// retry calls send until the region neither responds with 503 nor lets the request time out.
+func retry(ctx context.Context, send func() error) error {
+	return poll(ctx, func() (bool, error) {
+		err := send()
+		return !region.HasStatus(err, http.StatusServiceUnavailable) && !os.IsTimeout(err), err
+	})
+}
+
+// poll calls try until it is done, and returns its last error.
+func poll(ctx context.Context, try func() (done bool, err error)) error {
+	delays := pause.NewBackoff(20*time.Millisecond, 500*time.Millisecond)
+	for deadline := time.Now().Add(waitTimeout); ; {
 		done, err := try()
 		if done {
 			return err
 		}
-		waited := time.Since(start).Round(time.Second)
-		if waited > waitTimeout {
-			return errors.Join(fmt.Errorf("gave up after waiting %s for %s", waited, subject), err)
-		}
-		if time.Since(reported) >= progressInterval {
-			reported = time.Now()
-			fmt.Fprintf(c.progress, "  still waiting for %s (%s)\n", subject, waited)
+		if time.Now().After(deadline) {
+			return errors.Join(fmt.Errorf("gave up after %s", waitTimeout), err)
 		}
 		if err := pause.For(ctx, delays.NextBackOff()); err != nil {
 			return err

@@ -1,15 +1,16 @@
 package dev
 
 import (
-	"io"
+	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"domicile/internal/api"
 	"domicile/oidc/oidctest"
@@ -36,7 +37,7 @@ func newBusyHandler(next http.Handler) http.Handler {
 	})
 }
 
-func TestSeeding_createsEverythingOnceInBusyRegion(t *testing.T) {
+func TestSeeding_addsCompleteDataInBusyRegion(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -50,7 +51,7 @@ func TestSeeding_createsEverythingOnceInBusyRegion(t *testing.T) {
 	must(err)
 	defer provider.Close()
 	rl := regionLayout{id: "us", base: busy.Listener.Addr().(*net.TCPAddr).Port}
-	admin := client{region.API{Client: busy.Client(), Base: busy.URL + "/api/v1", Token: regiontest.OperatorToken}, io.Discard}
+	admin := client{region.API{Client: busy.Client(), Base: busy.URL + "/api/v1", Token: regiontest.OperatorToken}}
 
 	org, err := seedRegion(t.Context(), rl, admin, provider.Issuer(), "secret", Manifest{})
 	must(err)
@@ -78,16 +79,15 @@ func TestSeeding_createsEverythingOnceInBusyRegion(t *testing.T) {
 	}
 }
 
-func TestPoll_showsProgressAndGivesUp(t *testing.T) {
+func TestStep_showsProgressUntilItGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var progress strings.Builder
-		start := time.Now()
-		err := client{progress: &progress}.poll(t.Context(), "a backup", func() (bool, error) { return false, io.EOF })
-		if waited := time.Since(start); err == nil || !strings.Contains(err.Error(), "for a backup\nEOF") || waited < waitTimeout {
-			t.Errorf("after %s: %v", waited, err)
+		var out strings.Builder
+		err := runStep(&out, "waiting", func() error { return retry(t.Context(), func() error { return os.ErrDeadlineExceeded }) })
+		if !strings.HasPrefix(fmt.Sprint(err), "waiting: gave up after 10m0s") || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("the error is %v", err)
 		}
-		if !strings.HasPrefix(progress.String(), "  still waiting for a backup (5s)\n") {
-			t.Errorf("the progress is %q", progress.String())
+		if !strings.HasPrefix(out.String(), "waiting…\n  still waiting (5s)\n  still waiting (10s)\n") {
+			t.Errorf("the output is %.100q", out.String())
 		}
 	})
 }

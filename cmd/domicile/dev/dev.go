@@ -142,8 +142,7 @@ func (in *installation) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	provider, err := in.startProvider(secret)
-	if err != nil {
+	if err := in.startProvider(secret); err != nil {
 		return err
 	}
 	if err := errors.Join(
@@ -158,55 +157,31 @@ func (in *installation) start(ctx context.Context) error {
 			return fmt.Errorf("prepare region %s: %w", rl.id, err)
 		}
 		if in.addsSample {
-			fmt.Fprintf(in.Out, "adding sample data to region %s…\n", rl.id)
-			org, err := in.restoreSample(ctx, rl, r)
-			if err != nil {
-				return fmt.Errorf("add sample data to region %s: %w", rl.id, err)
+			if err := runStep(in.Out, "adding sample data to region "+rl.id, func() error {
+				org, err := in.restoreSample(ctx, rl, r)
+				// From here on, the organization is like one from an earlier run.
+				old.Regions = append(old.Regions, RegionManifest{ID: rl.id, Organizations: []OrganizationManifest{org}})
+				return err
+			}); err != nil {
+				return err
 			}
-			// From here on, the organization is like one from an earlier run.
-			old.Regions = append(old.Regions, RegionManifest{ID: rl.id, Organizations: []OrganizationManifest{org}})
 		}
 		if err := in.startRegion(ctx, rl, r); err != nil {
 			return err
 		}
 	}
-	for _, r := range in.regions {
-		fmt.Fprintf(in.Out, "waiting for the nodes of region %s…\n", r.ID)
-		if err := r.AwaitReady(ctx); err != nil {
-			return err
-		}
-		if err := r.AwaitSigningKeys(ctx); err != nil {
-			return err
-		}
-	}
 	for i, rl := range in.layouts {
-		admin := in.startClient(i)
-		fmt.Fprintf(in.Out, "setting up region %s…\n", rl.id)
-		if in.addsSample {
-			if err := finishRestore(ctx, in.regions[i], admin); err != nil {
-				return fmt.Errorf("add sample data to region %s: %w", rl.id, err)
-			}
-		}
-		org, err := seedRegion(ctx, rl, admin, provider.Issuer(), secret.Reveal(), old)
-		if err != nil {
-			return fmt.Errorf("seed region %s: %w", rl.id, err)
-		}
-		if in.addsSample {
-			if err := in.addSampleWebhooks(ctx, admin, org.ID); err != nil {
-				return fmt.Errorf("add sample webhooks to region %s: %w", rl.id, err)
-			}
-		}
-		org.Console = ownerConsoleURL(rl, org.Connection)
-		if in.manifest.Regions[i].Console, err = createConsoleLink(ctx, admin); err != nil {
+		if err := runStep(in.Out, "setting up region "+rl.id, func() error { return in.setUpRegion(ctx, i, secret, old) }); err != nil {
 			return err
 		}
-		in.manifest.Regions[i].Organizations = []OrganizationManifest{org}
 	}
-	// A developer's own data can conflict with this organization, and must stay usable without it.
-	if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil {
-		in.Logger.WarnContext(ctx, "starting without the demo SAML organization", slog.Any("error", err))
-	}
-	if err := in.finishGoogleSample(ctx, old.Google.Organization); err != nil {
+	if err := runStep(in.Out, "connecting the demo identity providers", func() (err error) {
+		// A developer's own data can conflict with this organization, and must stay usable without it.
+		if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil {
+			in.Logger.WarnContext(ctx, "starting without the demo SAML organization", slog.Any("error", err))
+		}
+		return in.finishGoogleSample(ctx, old.Google.Organization)
+	}); err != nil {
 		return err
 	}
 	in.mu.Lock()
@@ -218,12 +193,41 @@ func (in *installation) start(ctx context.Context) error {
 	return clearUnfinishedSample(in.Dir)
 }
 
+// setUpRegion waits for the nodes of the i-th region, and adds what its demo organization lacks.
+func (in *installation) setUpRegion(ctx context.Context, i int, secret seal.Secret, old Manifest) error {
+	rl, r, admin := in.layouts[i], in.regions[i], client{in.adminClient(i)}
+	if err := r.AwaitReady(ctx); err != nil {
+		return err
+	}
+	if err := r.AwaitSigningKeys(ctx); err != nil {
+		return err
+	}
+	if in.addsSample {
+		if err := finishRestore(ctx, r, admin); err != nil {
+			return err
+		}
+	}
+	org, err := seedRegion(ctx, rl, admin, in.provider.Issuer(), secret.Reveal(), old)
+	if err != nil {
+		return err
+	}
+	if in.addsSample {
+		if err := in.addSampleWebhooks(ctx, admin, org.ID); err != nil {
+			return fmt.Errorf("add sample webhooks: %w", err)
+		}
+	}
+	org.Console = ownerConsoleURL(rl, org.Connection)
+	in.manifest.Regions[i].Organizations = []OrganizationManifest{org}
+	in.manifest.Regions[i].Console, err = createConsoleLink(ctx, admin)
+	return err
+}
+
 // clientSecretPath returns the path of the client secret file. All clients of the demo identity provider share that secret.
 func (in *installation) clientSecretPath() string { return filepath.Join(in.Dir, "idp-client-secret") }
 
 // startProvider starts the demo identity provider with one client per region. It also adds an extra client and a few
 // accounts that belong to no organization yet.
-func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, error) {
+func (in *installation) startProvider(secret seal.Secret) error {
 	cfg := oidctest.Config{Addr: region.LoopbackAddress(in.BasePort + 200), Demo: true}
 	for _, rl := range in.layouts {
 		d := demos[rl.id]
@@ -256,11 +260,11 @@ func (in *installation) startProvider(secret seal.Secret) (*oidctest.Provider, e
 	}
 	provider, err := oidctest.New(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("cannot start the demo identity provider: %w", err)
+		return fmt.Errorf("cannot start the demo identity provider: %w", err)
 	}
 	in.provider, in.manifest.IdP.Issuer = provider, provider.Issuer()
 	in.stopFuncs = append(in.stopFuncs, provider.Close)
-	return provider, nil
+	return nil
 }
 
 func (in *installation) startRegion(ctx context.Context, rl regionLayout, r *region.Region) error {
@@ -290,9 +294,6 @@ func (in *installation) startRegion(ctx context.Context, rl regionLayout, r *reg
 func (in *installation) adminClient(i int) region.API {
 	return region.API{Client: in.regions[i].Client, Base: in.layouts[i].url() + "/api/v1", Token: in.regions[i].Operator}
 }
-
-// startClient is like adminClient, but returns a client that waits for a busy region.
-func (in *installation) startClient(i int) client { return client{in.adminClient(i), in.Out} }
 
 // findNode returns the node with the given name, or nil if it does not exist.
 func (in *installation) findNode(name string) *region.Node {

@@ -109,7 +109,7 @@ func (in *installation) newGoogleSample() (*sample.GoogleOptions, error) {
 // finishGoogleSample waits for the first run of a new sample organization. Otherwise, it keeps the organization of an earlier run in
 // the manifest, unless it was deleted.
 func (in *installation) finishGoogleSample(ctx context.Context, old *GoogleOrganizationManifest) error {
-	admin := in.startClient(0)
+	admin := client{in.adminClient(0)}
 	if !in.addsSample {
 		if old == nil {
 			return nil
@@ -121,5 +121,5 @@ func (in *installation) finishGoogleSample(ctx context.Context, old *GoogleOrgan
 		return err
 	}
 	path := "/organizations/" + in.manifest.Google.Organization.ID + "/google-sync"
-	return admin.await(ctx, "the first sync with the stand-in for Google", path, func(sync api.GoogleSync) bool { return !sync.Running })
+	return admin.await(ctx, path, func(sync api.GoogleSync) bool { return !sync.Running })
 }

@@ -38,7 +38,7 @@ func (o *Options) prepareRegion(ctx context.Context, rl regionLayout, all []regi
 		return nil, err
 	}
 	return region.Prepare(ctx, region.Options{
-		Binary: o.Executable, Dir: filepath.Join(o.Dir, rl.id), ID: rl.id, Port: rl.base,
+		Binary: o.Executable, Dir: filepath.Join(o.Dir, rl.id), ID: rl.id, Port: rl.base, StartTimeout: waitTimeout,
 		Configure: func(_ int, c *config.Config) {
 			c.Regions = nil
 			for _, rl := range all {

@@ -84,7 +84,7 @@ func (in *installation) listSAMLAccounts() (accounts []samltest.Account) {
 
 // seedSAML creates whatever the first region lacks of the SAML organization.
 func (in *installation) seedSAML(ctx context.Context) (*SAMLOrganizationManifest, error) {
-	admin := in.startClient(0)
+	admin := client{in.adminClient(0)}
 	id, err := findOrganization(ctx, admin, samlDemo)
 	if id == "" && err == nil {
 		id, err = createOrganization(ctx, admin, samlDemo, "off")

@@ -87,8 +87,8 @@ func finishRestore(ctx context.Context, r *region.Region, admin client) error {
 		return fmt.Errorf("end quiet mode: %w", err)
 	}
 	// The leader takes a backup when quiet mode ends.
-	if err := admin.await(ctx, "the first backup", "/backup/last", func(last api.LastBackup) bool { return last.At != nil }); err != nil {
-		return err
+	if err := admin.await(ctx, "/backup/last", func(last api.LastBackup) bool { return last.At != nil }); err != nil {
+		return fmt.Errorf("wait for the first backup: %w", err)
 	}
 	return r.AwaitVoters(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"domicile/internal/api"
+	"domicile/test/region"
 	"domicile/test/sample"
 )
 
@@ -78,7 +79,7 @@ func seedRegion(
 	ctx context.Context, rl regionLayout, admin client, issuer, secret string, old Manifest,
 ) (OrganizationManifest, error) {
 	d := demos[rl.id]
-	if err := admin.retry(ctx, func() error { return admin.api.ApplyDevSettings(ctx) }); err != nil {
+	if err := retry(ctx, func() error { return admin.api.ApplyDevSettings(ctx) }); err != nil {
 		return OrganizationManifest{}, err
 	}
 	known, exists := old.findOrganization(rl.id, d.slug)
@@ -111,7 +112,7 @@ func createDemoOrganization(
 	}
 	path := "/organizations/" + url.PathEscape(id)
 	var token struct{ Token string }
-	// If an attempt is applied although it gets 503, nobody learns that token.
+	// If an attempt is applied although it gets 503, it leaves a token whose secret nobody knows.
 	if err := admin.do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
 		return none, err
 	}
@@ -120,8 +121,7 @@ func createDemoOrganization(
 		return none, err
 	}
 	o := newOrganizationManifest(rl, id, token.Token, ConnectionManifest{ID: connection, Issuer: issuer})
-	scim := admin
-	scim.api.Base, scim.api.Token = o.SCIM.Base, token.Token
+	scim := client{region.API{Client: admin.api.Client, Base: o.SCIM.Base, Token: token.Token}}
 	owner, err := provisionUsersAndGroups(ctx, scim, d)
 	if err != nil {
 		return none, err
@@ -224,7 +224,7 @@ func mapAdministratorsGroup(ctx context.Context, admin client, path string) erro
 		"mode": "auto", "auto": map[string]any{"roles": []map[string]any{{"group": administrators, "role": "administrator"}}},
 	}
 	// Each attempt needs its own preview, because the one before may have been applied.
-	return admin.retry(ctx, func() error {
+	return retry(ctx, func() error {
 		var preview struct {
 			Digest string `json:"preview"`
 		}
