@@ -110,7 +110,9 @@ run: ## run two regions with sample data, a demo identity provider and a mail si
 run-tests = set -o pipefail; $(GO) list $(1) $(2) | \
   awk -F/ '{ n = ++seen[$$NF]; batch[n] = batch[n] " " $$0 } END { for (n = 1; n in batch; n++) print "-o $(3)/" n "/" batch[n] }' | \
   xargs -r -L1 $(GO) test $(1) -count=1 -timeout 20m -vet=off -p 4 $(4)
-check test generated 
+RUN_FLAG = -run '$(subst ','\'',$(value RUN))'
+check test generated race lint: export GOGC := 300
+
 .PHONY: check
 # The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
 check: PKG = $(filter-out $(if $(SLOW),,$(addprefix domicile/,$(subst ...,%,$(SLOW_SUITES)))),$(or $(TESTED),$(error go list has failed)))
@@ -131,7 +133,7 @@ test: test-programs build ## run all tests: unit, architecture, and SCIM and sig
 	$(GO) -C test/bench test -o $(CURDIR)/bin/tests/ -count=1 -vet=off -run '^TestSweep_' .
 
 .PHONY: generated
-generated: PKG = $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'tier\.Count[[(]' ./*)))
+generated: PKG = $(sort $(dir $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'tier\.Count[^,]' ./*)))
 generated: test-programs build ## run the packages that have generated tests, with all of their seeds; PKG=./fsm runs one
 	@$(call run-tests,$(ALL_TIERS),$(PKG),bin/tests/all)
 

@@ -176,7 +176,7 @@ func LoadBackup(r io.Reader, keyring *seal.Keyring, id seal.Identity, depth stat
 }
 
 // matchesWithErrorTexts reports whether the ledger has the given digest if the texts of its
-// remembered errors count too. They do in a backup whose level is below that of v0.43.
+// remembered errors count too. Backups of v0.42 and earlier include those texts in their digest.
 func matchesWithErrorTexts(view *state.View, digest [sha256.Size]byte) bool {
 	hash := sha256.New()
 	err := view.WithQuietSince(0).WriteSnapshot(hash)
