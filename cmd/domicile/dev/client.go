@@ -24,7 +24,7 @@ func (c client) do(ctx context.Context, method, path string, body, out any) erro
 	return retry(ctx, func() error { return c.api.Do(ctx, method, path, body, out) })
 }
 
-// create sends a POST, and returns the ID of the new resource. A write that got 503 may have been applied, so create
+// create sends a POST, and returns the ID of the new resource. A failed write may have been applied, so create
 // calls find before it tries again. find returns an empty ID if the resource does not exist.
 func (c client) create(ctx context.Context, path string, body any, find func() (id string, err error)) (string, error) {
 	var created struct{ ID string }

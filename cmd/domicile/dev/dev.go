@@ -111,7 +111,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	if in.addsSample, err = o.prepareDirectory(); err != nil {
 		return err
 	}
-	if err := in.start(ctx); err != nil {
+	if err := in.start(ctx); ctx.Err() != nil {
+		fmt.Fprintln(o.Out, "\nstopping…")
+		_ = in.stop() // A node that is still starting exits with the signal, which is no fault.
+		return errors.New("the start was interrupted")
+	} else if err != nil {
 		return err
 	}
 	in.serve(control, in.controlHandler())
@@ -177,7 +181,7 @@ func (in *installation) start(ctx context.Context) error {
 	}
 	if err := runStep(in.Out, "connecting the demo identity providers", func() (err error) {
 		// A developer's own data can conflict with this organization, and must stay usable without it.
-		if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil {
+		if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil && ctx.Err() == nil {
 			in.Logger.WarnContext(ctx, "starting without the demo SAML organization", slog.Any("error", err))
 		}
 		return in.finishGoogleSample(ctx, old.Google.Organization)
@@ -190,7 +194,7 @@ func (in *installation) start(ctx context.Context) error {
 	if err := in.saveManifest(); err != nil {
 		return err
 	}
-	return clearUnfinishedSample(in.Dir)
+	return clearUnfinishedStart(in.Dir)
 }
 
 // setUpRegion waits for the nodes of the i-th region, and adds what its demo organization lacks.
@@ -203,7 +207,7 @@ func (in *installation) setUpRegion(ctx context.Context, i int, secret seal.Secr
 		return err
 	}
 	if in.addsSample {
-		if err := finishRestore(ctx, r, admin); err != nil {
+		if err := in.finishRestore(ctx, r, admin); err != nil {
 			return err
 		}
 	}
@@ -359,5 +363,6 @@ func (in *installation) stop() error {
 		wg.Go(func() { errs[i] = r.Stop() })
 	}
 	wg.Wait()
+	in.stopFuncs = nil
 	return errors.Join(errs...)
 }

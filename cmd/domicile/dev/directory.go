@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 )
 
-// unfinishedSamplePath returns the path of a file that exists while a first start with sample data is in progress. Without
-// dev.json, it shows that the regions hold nothing but sample data, and that nobody has been told how to use them.
-func unfinishedSamplePath(dir string) string { return filepath.Join(dir, "sample-data.unfinished") }
+// unfinishedStartPath returns the path of a file that exists while a first start is in progress. Without
+// dev.json, it shows that the regions hold nothing but demo data, and that nobody has been told how to use them.
+func unfinishedStartPath(dir string) string { return filepath.Join(dir, "start.unfinished") }
 
 // mayExist reports false only if the file is known not to exist.
 func mayExist(path string) bool {
@@ -22,26 +22,23 @@ func mayExist(path string) bool {
 // discards the regions of an interrupted attempt. The caller must be listening on the control socket.
 func (o *Options) prepareDirectory() (addsSample bool, err error) {
 	if mayExist(manifestPath(o.Dir)) {
-		return false, clearUnfinishedSample(o.Dir)
+		return false, clearUnfinishedStart(o.Dir)
 	}
-	isInterrupted := mayExist(unfinishedSamplePath(o.Dir))
+	isInterrupted := mayExist(unfinishedStartPath(o.Dir))
 	for _, rl := range regionLayouts(o.BasePort) {
 		if dir := filepath.Join(o.Dir, rl.id); isInterrupted {
 			if err := os.RemoveAll(dir); err != nil {
-				return false, fmt.Errorf("discard unfinished sample data: %w", err)
+				return false, fmt.Errorf("discard the data of an interrupted start: %w", err)
 			}
 		} else if mayExist(dir) {
 			return false, nil
 		}
 	}
-	if !o.SampleData {
-		return false, clearUnfinishedSample(o.Dir)
-	}
-	return true, os.WriteFile(unfinishedSamplePath(o.Dir), nil, 0o600)
+	return o.SampleData, os.WriteFile(unfinishedStartPath(o.Dir), nil, 0o600)
 }
 
-func clearUnfinishedSample(dir string) error {
-	if err := os.Remove(unfinishedSamplePath(dir)); !errors.Is(err, os.ErrNotExist) {
+func clearUnfinishedStart(dir string) error {
+	if err := os.Remove(unfinishedStartPath(dir)); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -57,7 +54,7 @@ func removeInstallation(dir string) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", dir, err)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil && !mayExist(unfinishedSamplePath(dir)) {
+	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil && !mayExist(unfinishedStartPath(dir)) {
 		return fmt.Errorf("refusing to remove %s because it does not look like a dev installation; remove the directory manually", dir)
 	}
 	if conn, err := net.Dial("unix", controlSocketPath(dir)); err == nil {

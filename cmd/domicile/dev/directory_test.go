@@ -37,18 +37,18 @@ func listFiles(t *testing.T, dir string) (names []string) {
 }
 
 func TestPrepareDirectory_addsSampleDataOnlyWhereNoDataExists(t *testing.T) {
-	const marker = "sample-data.unfinished"
+	const marker = "start.unfinished"
 	for name, test := range map[string]struct {
 		before, after    []string
 		flag, addsSample bool
 	}{
 		"new":                           {nil, []string{marker}, true, true},
-		"new, without the flag":         {nil, nil, false, false},
+		"new, without the flag":         {nil, []string{marker}, false, false},
 		"only other files":              {[]string{"notes"}, []string{"notes", marker}, true, true},
 		"existing":                      {[]string{"dev.json", "us/data"}, []string{"dev.json", "us/data"}, true, false},
 		"existing, without dev.json":    {[]string{"eu/data"}, []string{"eu/data"}, true, false},
 		"interrupted":                   {[]string{"eu/data", "notes", marker, "us/data"}, []string{"notes", marker}, true, true},
-		"interrupted, without the flag": {[]string{marker, "us/data"}, nil, false, false},
+		"interrupted, without the flag": {[]string{marker, "us/data"}, []string{marker}, false, false},
 		"interrupted after dev.json":    {[]string{"dev.json", marker, "us/data"}, []string{"dev.json", "us/data"}, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestPrepareDirectory_addsSampleDataOnlyWhereNoDataExists(t *testing.T) {
 }
 
 func TestRemoveInstallation_removesOnlyDevInstallations(t *testing.T) {
-	for file, isRemoved := range map[string]bool{"us/pki/ca.pem": true, "sample-data.unfinished": true, "notes": false} {
+	for file, isRemoved := range map[string]bool{"us/pki/ca.pem": true, "start.unfinished": true, "notes": false} {
 		dir := createFiles(t, file)
 		if err := removeInstallation(dir); (err == nil) != isRemoved || mayExist(dir) == isRemoved {
 			t.Errorf("a directory with %s exists: %t; the error is %v", file, mayExist(dir), err)

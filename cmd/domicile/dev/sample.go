@@ -81,8 +81,10 @@ func (in *installation) sampleOptions(rl regionLayout) sample.Options {
 	return o
 }
 
+const votersTimeout = 30 * time.Second
+
 // finishRestore leaves a restored region as a new one would be: not in quiet mode, with a backup, and able to lose a node.
-func finishRestore(ctx context.Context, r *region.Region, admin client) error {
+func (in *installation) finishRestore(ctx context.Context, r *region.Region, admin client) error {
 	if err := admin.do(ctx, http.MethodPost, "/quiet/end", map[string]any{}, nil); err != nil {
 		return fmt.Errorf("end quiet mode: %w", err)
 	}
@@ -90,5 +92,11 @@ func finishRestore(ctx context.Context, r *region.Region, admin client) error {
 	if err := admin.await(ctx, "/backup/last", func(last api.LastBackup) bool { return last.At != nil }); err != nil {
 		return fmt.Errorf("wait for the first backup: %w", err)
 	}
-	return r.AwaitVoters(ctx)
+	// A node becomes a voter only under a stable leader, which a very slow machine may never have.
+	limited, cancel := context.WithTimeout(ctx, votersTimeout)
+	defer cancel()
+	if r.AwaitVoters(limited) != nil && ctx.Err() == nil {
+		fmt.Fprintf(in.Out, "  region %s cannot lose a node yet, because its nodes are still joining\n", r.ID)
+	}
+	return ctx.Err()
 }

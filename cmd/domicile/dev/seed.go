@@ -112,7 +112,7 @@ func createDemoOrganization(
 	}
 	path := "/organizations/" + url.PathEscape(id)
 	var token struct{ Token string }
-	// If an attempt is applied although it gets 503, it leaves a token whose secret nobody knows.
+	// If an attempt is applied although it fails, it leaves a token whose secret nobody knows.
 	if err := admin.do(ctx, http.MethodPost, path+"/scim-tokens", map[string]any{"name": "dev"}, &token); err != nil {
 		return none, err
 	}
