@@ -14,6 +14,8 @@ DEBUG :=
 ifndef DEBUG
 export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-s
 endif
+# With less frequent garbage collection, the tools and the tests need more memory and less time.
+build lint check test generated race: export GOGC ?= 300
 LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 # PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
 PREFIX ?= /usr/local
@@ -31,8 +33,6 @@ help: ## show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  %-12s %s\n", $$1, $$2}'
 
 .PHONY: build
-# With less frequent garbage collection, the compiler needs more memory and less time.
-build: export GOGC ?= 500
 build: ## build bin/domicile
 	@mkdir -p bin
 	$(GO) build -ldflags "$(LDFLAGS)" -o $(BIN) ./cmd/domicile
@@ -111,7 +111,6 @@ run-tests = set -o pipefail; $(GO) list $(1) $(2) | \
   awk -F/ '{ n = ++seen[$$NF]; batch[n] = batch[n] " " $$0 } END { for (n = 1; n in batch; n++) print "-o $(3)/" n "/" batch[n] }' | \
   xargs -r -L1 $(GO) test $(1) -count=1 -timeout 20m -vet=off -p 4 $(4)
 RUN_FLAG = -run '$(subst ','\'',$(value RUN))'
-check test generated race lint: export GOGC := 300
 
 .PHONY: check
 # The quick tests get an empty PATH, so that none can come to depend on an installed program. go test itself passes if no test matches.
@@ -125,7 +124,6 @@ check: ## run the quick tests, which need only Go; PKG=./fsm RUN=Name runs one, 
 test generated: export DOMICILE_BINARY := $(CURDIR)/$(BIN)
 
 .PHONY: test
-# Suites that run real processes mostly wait, so they start first and overlap with the others.
 test: export DOMICILE_CLOCKSHIFT_BINARY := $(CURDIR)/bin/tests/domicile-clockshift
 test: test-programs build ## run all tests: unit, architecture, and SCIM and sign-in against real processes
 	$(GO) build -tags=nomsgpack,clockshift -o $(DOMICILE_CLOCKSHIFT_BINARY) ./cmd/domicile

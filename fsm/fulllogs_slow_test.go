@@ -118,7 +118,8 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 	const path = "testdata/full_logs_14.digests"
 	l := newBusyLedger(t, levels.V0_19)
 	var got strings.Builder
-	steps := tier.Count(240, 480) // The time first jumps at step 229.
+	const allSteps = 480
+	steps := tier.Count(240, allSteps) // The time first jumps at step 229.
 	for i := range steps {
 		if l.step(); i%20 == 19 {
 			fmt.Fprintf(&got, "%x\n", l.fsm.View().Digest())
@@ -128,7 +129,7 @@ func TestFullLogs_keepDigestsOfReleasedLevel(t *testing.T) {
 		}
 	}
 	want, err := os.ReadFile(path)
-	if err != nil || got.String() != string(want[:len(want)*steps/480]) {
+	if err != nil || got.String() != string(want[:len(want)*steps/allSteps]) {
 		t.Errorf("the digests differ from %s (%v):\n%s", path, err, &got)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"domicile/oidc/oidctest"
 	"domicile/test/attacks/redirect"
 	"domicile/test/product/regiontest"
+	"domicile/test/tier"
 )
 
 // returnURLInput describes an endpoint or parameter that accepts a return URL.
@@ -32,8 +33,12 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	acme := e.AddTenant("acme", "acme.example")
 	acme.AddProvisionedUser("sub-alice", "alice@acme.example")
 	base := regiontest.MustParseURL(t, e.Server.URL+"/signin-oidc/x?code=y")
-	targets := redirect.TargetURLs(e.Server.URL)
-	for _, g := range returnURLInputs(e, acme) {
+	all, stride := redirect.TargetURLs(e.Server.URL), tier.Count(4, 1)
+	for n, g := range returnURLInputs(e, acme) {
+		var targets []string // In the short form, the inputs take turns, so that every URL is still tried.
+		for i := n % stride; i < len(all); i += stride {
+			targets = append(targets, all[i])
+		}
 		t.Run(g.name, func(t *testing.T) {
 			e.T = t
 			b := e.NewBrowser()
