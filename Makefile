@@ -16,7 +16,7 @@ export GOFLAGS += -gcflags=all=-dwarf=false -ldflags=-s
 endif
 # With less frequent garbage collection, the tools and the tests need more memory and less time.
 lint check test generated race: export GOGC ?= 300
-build: export GOGC := 500
+build: export GOGC ?= 500
 LDFLAGS := $(if $(DEBUG),,-w) -X domicile/internal/release.commit=$(COMMIT)
 # PREFIX is where `make install` installs. DESTDIR is the staging directory for packages.
 PREFIX ?= /usr/local

@@ -181,7 +181,9 @@ func (in *installation) start(ctx context.Context) error {
 	}
 	if err := runStep(in.Out, "connecting the demo identity providers", func() (err error) {
 		// A developer's own data can conflict with this organization, and must stay usable without it.
-		if in.manifest.SAML.Organization, err = in.seedSAML(ctx); err != nil && ctx.Err() == nil {
+		if in.manifest.SAML.Organization, err = in.seedSAML(ctx); ctx.Err() != nil {
+			return ctx.Err()
+		} else if err != nil {
 			in.Logger.WarnContext(ctx, "starting without the demo SAML organization", slog.Any("error", err))
 		}
 		return in.finishGoogleSample(ctx, old.Google.Organization)

@@ -10,7 +10,7 @@ import (
 
 // unfinishedStartPath returns the path of a file that exists while a first start is in progress. Without
 // dev.json, it shows that the regions hold nothing but demo data, and that nobody has been told how to use them.
-func unfinishedStartPath(dir string) string { return filepath.Join(dir, "start.unfinished") }
+func unfinishedStartPath(dir string) string { return filepath.Join(dir, "sample-data.unfinished") }
 
 // mayExist reports false only if the file is known not to exist.
 func mayExist(path string) bool {
@@ -54,7 +54,10 @@ func removeInstallation(dir string) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", dir, err)
 	}
-	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil && !mayExist(unfinishedStartPath(dir)) {
+	if _, err := os.Stat(filepath.Join(dir, "us", "pki")); err != nil {
+		if mayExist(unfinishedStartPath(dir)) {
+			return nil // The directory may hold other files, and prepareDirectory discards what the start has left.
+		}
 		return fmt.Errorf("refusing to remove %s because it does not look like a dev installation; remove the directory manually", dir)
 	}
 	if conn, err := net.Dial("unix", controlSocketPath(dir)); err == nil {

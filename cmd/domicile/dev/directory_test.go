@@ -37,7 +37,7 @@ func listFiles(t *testing.T, dir string) (names []string) {
 }
 
 func TestPrepareDirectory_addsSampleDataOnlyWhereNoDataExists(t *testing.T) {
-	const marker = "start.unfinished"
+	const marker = "sample-data.unfinished"
 	for name, test := range map[string]struct {
 		before, after    []string
 		flag, addsSample bool
@@ -62,10 +62,14 @@ func TestPrepareDirectory_addsSampleDataOnlyWhereNoDataExists(t *testing.T) {
 }
 
 func TestRemoveInstallation_removesOnlyDevInstallations(t *testing.T) {
-	for file, isRemoved := range map[string]bool{"us/pki/ca.pem": true, "start.unfinished": true, "notes": false} {
+	for file, isRemoved := range map[string]bool{"us/pki/ca.pem": true, "notes": false} {
 		dir := createFiles(t, file)
 		if err := removeInstallation(dir); (err == nil) != isRemoved || mayExist(dir) == isRemoved {
 			t.Errorf("a directory with %s exists: %t; the error is %v", file, mayExist(dir), err)
 		}
+	}
+	dir := createFiles(t, "notes", "sample-data.unfinished")
+	if err := removeInstallation(dir); err != nil || !mayExist(filepath.Join(dir, "notes")) {
+		t.Errorf("after a failed first start, the files are %v, and the error is %v", listFiles(t, dir), err)
 	}
 }

@@ -83,7 +83,7 @@ func (in *installation) sampleOptions(rl regionLayout) sample.Options {
 
 const votersTimeout = 30 * time.Second
 
-// finishRestore leaves a restored region as a new one would be: not in quiet mode, with a backup, and able to lose a node.
+// finishRestore leaves a restored region as a new one would be: not in quiet mode, with a backup and, if time allows, three voters.
 func (in *installation) finishRestore(ctx context.Context, r *region.Region, admin client) error {
 	if err := admin.do(ctx, http.MethodPost, "/quiet/end", map[string]any{}, nil); err != nil {
 		return fmt.Errorf("end quiet mode: %w", err)

@@ -25,7 +25,7 @@ type returnURLInput struct {
 	maxLen       int  // maximum URL length in bytes; 0 means unlimited
 }
 
-// This test submits more than a thousand return URLs to every input that accepts one, at both the start and the end of
+// This test submits more than a thousand return URLs to the inputs that accept one, at both the start and the end of
 // a sign-in. No URL may redirect the browser to another origin, and accepted URLs must be used unchanged.
 func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	t.Parallel()
@@ -35,7 +35,7 @@ func TestAttack45_preventsOpenRedirectsViaReturnURL(t *testing.T) {
 	base := regiontest.MustParseURL(t, e.Server.URL+"/signin-oidc/x?code=y")
 	all, stride := redirect.TargetURLs(e.Server.URL), tier.Count(4, 1)
 	for n, g := range returnURLInputs(e, acme) {
-		var targets []string // In the short form, the inputs take turns, so that every URL is still tried.
+		var targets []string // In the short form, each input gets every fourth URL.
 		for i := n % stride; i < len(all); i += stride {
 			targets = append(targets, all[i])
 		}
