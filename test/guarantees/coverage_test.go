@@ -18,14 +18,16 @@ func TestSteps_nameEveryWriteOperation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reference, named := regexp.MustCompile(`\bdo(?:\.\w+)*\.(\w+)`), make(map[string]bool)
+	reference, named := regexp.MustCompile(`\bdo\.[\w.]+`), make(map[string]bool)
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, match := range reference.FindAllStringSubmatch(strings.ReplaceAll(string(source), ".Spec", ""), -1) {
-			named[strings.ToLower(match[1])] = true
+		for _, match := range reference.FindAllString(string(source), -1) {
+			for name := range strings.SplitSeq(match, ".") {
+				named[strings.ToLower(name)] = true
+			}
 		}
 	}
 	for _, row := range api.Specs() {
