@@ -9,7 +9,7 @@ import (
 )
 
 // unfinishedStartPath returns the path of a file that exists while a first start is in progress. Without
-// dev.json, it shows that the regions hold nothing but demo data, and that nobody has been told how to use them.
+// dev.json, it shows that the regions hold nothing but demo data, and that their addresses were never printed.
 func unfinishedStartPath(dir string) string { return filepath.Join(dir, "sample-data.unfinished") }
 
 // mayExist reports false only if the file is known not to exist.
