@@ -16,7 +16,7 @@ import (
 )
 
 func TestLevels_betweenReleasesAreRefused(t *testing.T) {
-	released := []uint64{levels.First, levels.V0_2, levels.V0_5, levels.V0_11, levels.V0_19, levels.V0_41, levels.V0_42, levels.V0_43}
+	released := []uint64{levels.First, levels.V0_2, levels.V0_5, levels.V0_11, levels.V0_19, levels.V0_41, levels.V0_42, levels.V0_43, levels.V0_44}
 	for level := uint64(levels.First); level <= levels.Max; level++ {
 		var snapshot bytes.Buffer
 		stored := state.New(testIdentity)

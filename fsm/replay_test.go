@@ -302,6 +302,7 @@ var replays = []replay{
 		"raise_level_26", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
 	}},
 	{"replay_26", true, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
+	{"replay_27", false, []string{"raise_level_26", "create_organization", "create_user", "raise_level_27"}},
 }
 
 func (r replay) logPath() string     { return filepath.Join("testdata", r.name+".log") }

@@ -161,7 +161,7 @@ var releasedLevels = struct {
 }
 
 // openLevel is the name of the level that unreleased work shares. It is empty until a change needs one.
-const openLevel = ""
+const openLevel = "V0_44"
 
 func TestLevels_releasedLevelsDoNotChange(t *testing.T) {
 	for _, kind := range command.AllKinds() {

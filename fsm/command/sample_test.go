@@ -219,7 +219,7 @@ var level22Samples = []command.Payload{
 var raiseSamples = []command.Payload{
 	&command.RaiseLevel{Level: levels.V0_2}, &command.RaiseLevel{Level: levels.V0_5}, &command.RaiseLevel{Level: levels.V0_11},
 	&command.RaiseLevel{Level: levels.V0_19}, &command.RaiseLevel{Level: levels.V0_41}, &command.RaiseLevel{Level: levels.V0_42},
-	&command.RaiseLevel{Level: levels.V0_43},
+	&command.RaiseLevel{Level: levels.V0_43}, &command.RaiseLevel{Level: levels.V0_44},
 }
 
 // level24Samples create a user with a managed ID, whom the samples of level 22 link to another account.

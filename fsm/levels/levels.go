@@ -15,13 +15,14 @@ const (
 	V0_41 = 24
 	V0_42 = 25
 	V0_43 = 26
+	V0_44 = 27
 )
 
 const (
 	// Previous is the level of the previous release. A node serves no requests below it, and refuses peers that do not support it.
 	Previous = V0_43
 	// Max is the highest level that this binary can apply. A node halts on an entry or snapshot with a higher level.
-	Max = V0_43
+	Max = V0_44
 )
 
 var beforeV0_42 = []uint64{First, V0_2, V0_5, V0_11, V0_19, V0_41}
