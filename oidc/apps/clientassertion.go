@@ -125,6 +125,21 @@ func (s *Service) checkClientKey(ctx context.Context, view *state.View, c client
 	return isRequired, s.consumeClientAssertion(ctx, c)
 }
 
+// checkKeyIsRetired refuses a request without a client assertion for a grant that has used one, unless
+// the client no longer supports them. Otherwise, a thief could choose the method none, which
+// ChatGPT's document also lists.
+func (s *Service) checkKeyIsRetired(ctx context.Context, view *state.View, c client) error {
+	c.hasGrant = true
+	document, err := s.loadDocument(ctx, view, c, documentLifetime)
+	if err != nil {
+		return asUnavailable(err)
+	}
+	if slices.Contains(document.listMethods(), methodPrivateKey) {
+		return newClientAssertionError("be sent, because this grant has used private_key_jwt")
+	}
+	return nil
+}
+
 var errClientAssertionMissing = newClientAssertionError("be sent, because the client's metadata document requires private_key_jwt")
 
 // asUnavailable converts temporarily_unavailable to the error for which the token and revocation endpoints respond with 503.

@@ -186,6 +186,22 @@ func TestClientAssertion_tokenRotatesIfItWorksWithoutTheKey(t *testing.T) {
 	mustRotate(keyed)
 }
 
+func TestClientAssertion_staysRequiredForGrantThatHasUsedOne(t *testing.T) {
+	h := newKeyHarness(t, optionalKey)
+	for _, tokens := range []apps.Tokens{
+		h.connectWithKey(),
+		h.mustRefresh(h.connectWithKey(), h.sign(nil)),
+		h.mustRefresh(h.connect(firstClient), h.sign(nil)),
+	} {
+		_, err := h.refresh(firstClient, tokens)
+		assertOAuthError(t, err, authserver.CodeInvalidClient, false)
+		h.mustRefresh(tokens, h.sign(nil))
+	}
+	if _, err := h.refresh(firstClient, h.connect(firstClient)); err != nil {
+		t.Errorf("a grant that has never used a key: %v", err)
+	}
+}
+
 func TestClientAssertion_isAnnouncedWithDocuments(t *testing.T) {
 	h := newDocumentHarness(t)
 	for _, want := range []bool{true, false} {

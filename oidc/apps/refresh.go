@@ -15,9 +15,10 @@ import (
 type refreshToken struct {
 	Session []byte `json:"s"` // hash of the session
 	grant
-	Chain    uint64 `json:"c"`             // ledger sequence number of the command that consumed the authorization code
-	Rotation uint64 `json:"t,omitempty"`   // rotation counter for public clients; see directory.RefreshChain
-	NeedsKey bool   `json:"key,omitempty"` // copied from the authorization code
+	Chain    uint64 `json:"c"`                // ledger sequence number of the command that consumed the authorization code
+	Rotation uint64 `json:"t,omitempty"`      // rotation counter for public clients; see directory.RefreshChain
+	NeedsKey bool   `json:"key,omitempty"`    // copied from the authorization code
+	UsedKey  bool   `json:"signed,omitempty"` // whether the request that got this token had a client assertion
 }
 
 func (s *Service) sealRefreshToken(a client, t refreshToken) (seal.Secret, error) {
@@ -53,6 +54,12 @@ func (s *Service) handleRefreshGrant(
 		return Tokens{}, authserver.NewError(authserver.CodeInvalidGrant,
 			"the refresh token was revoked, its session has ended, or its organization may no longer use this application")
 	}
+	if t.UsedKey && a.assertion == nil {
+		if err := s.checkKeyIsRetired(ctx, view, a); err != nil {
+			return Tokens{}, err
+		}
+	}
+	t.UsedKey = a.assertion != nil
 	needsKey, err := s.checkClientKey(ctx, view, a, t.NeedsKey)
 	if err != nil {
 		return Tokens{}, err

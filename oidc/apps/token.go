@@ -113,7 +113,7 @@ func (s *Service) redeemCode(
 		c.API = params.api.ID
 	}
 	tokens.Refresh, err = s.sealRefreshToken(a, refreshToken{
-		Session: principal.Session.Hash[:], grant: c.grant, Chain: params.seq, NeedsKey: c.NeedsKey,
+		Session: principal.Session.Hash[:], grant: c.grant, Chain: params.seq, NeedsKey: c.NeedsKey, UsedKey: a.assertion != nil,
 	})
 	return tokens, err
 }
