@@ -39,10 +39,17 @@ func TestSAML_sessionNotOnOrAfterLimitsTheBrowserButNotItsAgents(t *testing.T) {
 		CodeExpiry: directory.Time(o.Ledger.Now().Add(time.Minute).UnixMicro()),
 		Grant:      directory.AgentGrant{Application: directory.ApplicationID(application)},
 	})
-	unlimited := []*oidctest.Browser{
-		signInWithSessionEnd(o, -time.Hour), signInWithSessionEnd(o, 5*time.Minute), signInWithSessionEnd(o, 48*time.Hour),
+	late := []*oidctest.Browser{signInWithSessionEnd(o, -time.Hour), signInWithSessionEnd(o, 14*time.Minute)}
+	unlimited := []*oidctest.Browser{signInWithSessionEnd(o, 48*time.Hour)}
+	o.Ledger.Advance(14 * time.Minute)
+	for _, b := range late {
+		o.WantSignedIn(b, true)
 	}
-	o.Ledger.Advance(55 * time.Minute)
+	o.Ledger.Advance(2 * time.Minute)
+	for _, b := range late {
+		o.WantSignedIn(b, false)
+	}
+	o.Ledger.Advance(39 * time.Minute)
 	o.WantSignedIn(limited, true)
 	o.Ledger.Advance(5 * time.Minute)
 	o.WantSignedIn(limited, false)
