@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // ApplicationOperations are the operations on applications.
 type ApplicationOperations struct {
@@ -31,7 +34,7 @@ type ApplicationFields struct {
 
 	RequireConfirmation bool     `json:"require_confirmation" flag:"require-confirmation" usage:"ask users to confirm each sign-in, whatever the redirect URI" doc:"Whether users must confirm each sign-in on a page. Even without this setting, users confirm a public application's sign-in if its redirect URI has a custom scheme or a loopback address, unless the region itself runs on loopback."`
 	Organizations       []string `json:"organizations" label:"limited to" none:"all" is:"items=1000 length=128 text=word" flag:"organization" clear:"all-organizations" usage:"ID or slug of an organization whose users can use the application (default: all)" doc:"The organizations whose users can use the application. If empty, all organizations can. Requests accept IDs and slugs, and responses contain IDs."`
-	BindAPIs            bool     `json:"bind_apis" label:"bound to apis" flag:"bind-apis" usage:"let codes and refresh tokens work only for the APIs that the sign-in named" doc:"Whether authorization codes and refresh tokens work only for the APIs that the sign-in named with the resource parameter, or for the default API if it named none. A grant without the openid scope is always bound."`
+	BindAPIs            bool     `json:"bind_apis" label:"bound to apis" flag:"bind-apis" usage:"let codes and refresh tokens work only for the APIs that the sign-in named (on for a new application; --bind-apis=false to disable)" doc:"Whether authorization codes and refresh tokens work only for the APIs that the sign-in named with the resource parameter, or for the default API if it named none. A grant without the openid scope is always bound. Defaults to true for a new application."`
 
 	AgentGrants          bool     `json:"agent_grants" is:"optional" flag:"agent-grants" usage:"give each sign-in a grant that outlives the browser session, for agents such as MCP clients" doc:"Whether each sign-in opens an agent grant, which has its own lifetime and outlives the browser session. A grant comes with refresh tokens, and works only for the APIs that the sign-in named. Switching this off ends the application's grants."`
 	AgentIdleSeconds     int64    `json:"agent_idle" label:"unused agents" none:"default" is:"optional seconds max=31536000" flag:"agent-idle" usage:"idle time after which an agent grant ends; 0 for the default of 30 days" doc:"The idle timeout of an agent grant in seconds, from one minute to 365 days. Set to 0 for the default of 30 days. A lower value also applies to existing grants."`
@@ -45,6 +48,13 @@ type ApplicationFields struct {
 type NewApplication struct {
 	ApplicationFields
 	Public bool `json:"public" flag:"public" usage:"register a public client (one that cannot keep a secret), such as a browser or native app" doc:"Whether the application is a public client, which cannot keep a secret and relies on PKCE alone. Cannot be changed later."`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It turns bind_apis on unless the request turns it off.
+func (a *NewApplication) UnmarshalJSON(data []byte) error {
+	type withoutMethods NewApplication
+	a.BindAPIs = true
+	return json.Unmarshal(data, (*withoutMethods)(a))
 }
 
 // Application is a registered application, without its client secret.

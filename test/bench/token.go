@@ -84,6 +84,7 @@ func newTokenBench(ctx context.Context, p *benchmarkTarget) (b *tokenBench, err 
 	}
 	if err := p.CallAdmin(ctx, p.Nodes[0], http.MethodPost, "/applications", map[string]any{
 		"name": "Bench", "redirect_uris": []string{appCallback}, "refresh_tokens": true, "pkce_optional": true,
+		"bind_apis": false, // so that one refresh token gives both JWTs and opaque tokens that the API accepts
 	}, &b.application); err != nil {
 		return nil, err
 	}

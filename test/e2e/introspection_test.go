@@ -145,6 +145,7 @@ func newAPIFixture(t *testing.T, users ...oidctest.User) *apiFixture {
 	f := &apiFixture{fixture: newFixture(t, r, users...), redirectURI: callback.URL + "/callback"}
 	f.app = f.createClient(t, r.Nodes[0], "/applications", map[string]any{
 		"name": "Billing", "redirect_uris": []string{f.redirectURI}, "pkce_optional": true,
+		"bind_apis": false, // so that the API accepts opaque tokens too
 	})
 	f.api = f.createClient(t, r.Nodes[0], "/apis", map[string]any{
 		"name": "Invoices", "identifier": invoicesAPI, "applications": []string{f.app.ID},

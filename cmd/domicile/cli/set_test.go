@@ -41,6 +41,26 @@ func (s *shell) currentSeq() uint64 {
 	return view.Seq()
 }
 
+func TestApp_newOnesAreBoundToAPIsAndOthersKeepTheirSetting(t *testing.T) {
+	t.Parallel()
+	s := newShell(t)
+	run := func(want bool, args ...string) string {
+		t.Helper()
+		var app api.Application
+		if s.runJSON(&app, append([]string{"app"}, args...)...); app.BindAPIs != want {
+			t.Errorf("%v: bind_apis is %t", args, app.BindAPIs)
+		}
+		return app.ID
+	}
+	const redirect = "--redirect-uri=https://app.example/callback"
+	run(true, "create", "--name", "Created", redirect)
+	run(true, "set", "--name", "Set", redirect)
+	run(true, "set", "--name", "Set", "--refresh-tokens")
+	unbound := run(false, "create", "--name", "Unbound", redirect, "--bind-apis=false")
+	run(false, "set", "--name", "Unbound", "--refresh-tokens")
+	run(false, "update", unbound, "--groups-claim")
+}
+
 func TestSet_secondRunChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

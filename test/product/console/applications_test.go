@@ -32,6 +32,9 @@ func TestNewApplication_kindSelectsFirstSettings(t *testing.T) {
 		for _, a := range listApplications(env) {
 			if a.Name == kind {
 				got = settings{a.Public, a.RefreshTokens, a.RequireConfirmation, a.AgentGrants, len(a.ClientDocuments) > 0}
+				if !a.BindAPIs {
+					t.Errorf("%s lacks bind_apis", kind)
+				}
 				regiontest.WantMainText(t, created, a.ID, a.Issuer+"/.well-known/openid-configuration")
 			}
 		}
