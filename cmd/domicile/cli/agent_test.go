@@ -70,7 +70,7 @@ func TestExports_haveAgentsIfTheCallerMayReadThem(t *testing.T) {
 	}
 	var key api.CreatedKey
 	s.runJSON(&key, "key", "create", "--name", "Export", "--right",
-		"organizations:read, sign-in:read, directory-sync:read, people:read, teams:read, logs:read")
+		"organizations:read, sign-in:read, directory-sync:read, people:read, teams:read, logs:read, received-values:read")
 	s.tokenFile = writeFile(t, "key", string(key.Secret))
 	if user, warning := exportUser(); strings.Contains(user, "agent-1") || !strings.Contains(warning, "agents are not exported") {
 		t.Errorf("warning %q for %s", warning, user)

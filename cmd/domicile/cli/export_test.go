@@ -216,7 +216,7 @@ func TestOrgExport_worksWithOwnerAPIKey(t *testing.T) {
 	s.runJSON(&org, "org", "create", "acme")
 	var key api.CreatedKey
 	s.runJSON(&key, "key", "create", "--of", "acme", "--name", "Export", "--right",
-		"organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read")
+		"organizations:read, sign-in:read, domains:read, directory-sync:read, people:read, teams:read, events:read, logs:read, keys:read, received-values:read")
 	s.tokenFile = writeFile(t, "key", string(key.Secret))
 	dir := filepath.Join(t.TempDir(), "acme")
 	_, warning := s.runWithSeparateOutputs("org", "export", org.ID, "--out", dir)

@@ -5,7 +5,10 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"domicile/fsm/command"
+	"domicile/fsm/directory"
 	"domicile/internal/api"
 	"domicile/test/product/regiontest"
 )
@@ -30,7 +33,7 @@ func TestStaff_needPermissionToSeeHeldAccounts(t *testing.T) {
 	regiontest.WantMainText(t, support.send(http.MethodGet, "/console/acme"+hold, nil), api.PermissionReceivedValues)
 }
 
-func TestStaff_needPermissionToSeeSCIMRequests(t *testing.T) {
+func TestStaffAndKeys_needPermissionToSeeSCIMRequests(t *testing.T) {
 	t.Parallel()
 	const value = "Surgeon"
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
@@ -41,9 +44,7 @@ func TestStaff_needPermissionToSeeSCIMRequests(t *testing.T) {
 	})
 	rows := f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sync-log"})["sync_log"].([]any)
 	row := "/sync-log/" + rows[0].(map[string]any)["id"].(string)
-	key := f.Env.MustDo(http.StatusCreated, regiontest.AdminRequest{
-		Method: "POST", Path: "/api/v1/keys", Body: `{"name":"Old program","rights":["logs:read","directory-sync:read"]}`,
-	})["key"].(string)
+	plainKey, expertKey := createLogKeys(f)
 	support, expert := f.Env.SignInAsStaff(staffLinks[2]), f.Env.SignInAsStaff(linkWithReceivedValues)
 
 	for _, request := range []regiontest.AdminRequest{
@@ -65,13 +66,59 @@ func TestStaff_needPermissionToSeeSCIMRequests(t *testing.T) {
 		request.LinkCookie = expert
 		regiontest.WantTexts(t, f.Env.Do(request).Body, value)
 		if strings.HasPrefix(request.Path, f.Path) {
-			request.LinkCookie, request.Token = "", "Bearer "+key
+			request.LinkCookie, request.Token = "", expertKey
 			regiontest.WantTexts(t, f.Env.Do(request).Body, value)
+			request.Token = plainKey
+			if got := f.Env.Do(request); got.Status != wantStatus || strings.Contains(got.Body, value) {
+				t.Errorf("a key without the permission: %s: %d %s", request.Path, got.Status, got.Body)
+			}
 		}
 	}
 	for cookie, want := range map[string]int{support: http.StatusForbidden, expert: http.StatusOK} {
 		if got := f.Env.Do(regiontest.AdminRequest{Method: "GET", Path: "/console/acme/export.zip", LinkCookie: cookie}); got.Status != want {
 			t.Errorf("the export: status %d, want %d", got.Status, want)
+		}
+	}
+}
+
+// createLogKeys returns the Authorization headers of two keys, of which only the second has received-values:read.
+func createLogKeys(f *regiontest.OrgFixture) (plain, expert string) {
+	create := func(more string) string {
+		return "Bearer " + f.Env.MustDo(http.StatusCreated, regiontest.AdminRequest{
+			Method: "POST", Path: "/api/v1/keys",
+			Body: `{"name":"Logs","rights":["logs:read","directory-sync:read","people:read","organizations:read"` + more + `]}`,
+		})["key"].(string)
+	}
+	return create(""), create(`,"` + api.PermissionReceivedValues + `"`)
+}
+
+func TestStaffAndKeys_needPermissionToSeeTheValueInAnError(t *testing.T) {
+	t.Parallel()
+	const value = "Surgeon"
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	user := f.ProvisionUser("sam")
+	f.Env.Ledger.MustApply(f.ID, &command.AppendSyncLog{Rows: []directory.SyncRow{{
+		At: directory.Time(f.Env.Ledger.Now().Add(time.Second).UnixMicro()), Actor: "token:" + f.Params["token"], Resource: "User",
+		ID: directory.ResourceID(user), Name: "sam", SyncNote: directory.SyncNote{Method: directory.SyncPatch},
+		Status: http.StatusBadRequest, Detail: `costCenter must be a number, not "` + value + `"`,
+	}}})
+	rows := f.Env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/sync-log"})["sync_log"].([]any)
+	row := "/sync-log/" + rows[0].(map[string]any)["id"].(string)
+	plainKey, expertKey := createLogKeys(f)
+	support, expert := f.Env.SignInAsStaff(staffLinks[2]), f.Env.SignInAsStaff(linkWithReceivedValues)
+
+	for _, path := range []string{
+		f.Path + "/sync-log", f.Path + "/sync-log.csv", f.Path + row, f.Path + "/users/" + user + "/activity", f.Path + "/health",
+		"/console/acme/sync-log", "/console/acme" + row,
+	} {
+		get := func(cookie, token string) string {
+			return f.Env.Do(regiontest.AdminRequest{Method: "GET", Path: path, LinkCookie: cookie, Token: token}).Body
+		}
+		regiontest.WantTexts(t, get(support, ""), "ostCenter must be a number", "!"+value)
+		regiontest.WantTexts(t, get(expert, ""), value)
+		if strings.HasPrefix(path, f.Path) {
+			regiontest.WantTexts(t, get("", plainKey), "costCenter must be a number", "!"+value)
+			regiontest.WantTexts(t, get("", expertKey), value)
 		}
 	}
 }
