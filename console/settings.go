@@ -17,7 +17,10 @@ var settingsPages = []Page{
 		Requires: mayOpenSettings,
 		Guide:    "docs/customers/console.md",
 		Show:     showSettings, Actions: map[string]Button{
-			"save": {api.Do.UpdateOrganization.Spec, saveSettings},
+			"save":             {api.Do.UpdateOrganization.Spec, saveSettings},
+			"root-address":     {forStaff(api.Do.UpdateOrganization.Spec), changeRootAddress},
+			"root-credentials": {forStaff(api.Do.DeleteCredentials.Spec), deleteRootCredentials},
+			"root-link":        {forStaff(api.Do.MailSetup.Spec), sendEnrollmentLink},
 		},
 		Tasks: []Task{{api.Do.UpdateOrganization.Spec, "Add a break-glass account: emergency, outage, lockout"}},
 	},

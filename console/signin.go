@@ -112,6 +112,7 @@ type breakGlassAddress struct {
 	HasCredentials   bool   // the account has a passkey or recovery codes
 	MarkStatus       string // the status of an account that a leaver has marked; otherwise empty
 	ClearURL         string // the page that clears the mark
+	credentialsID    string // empty if the account has no credentials
 }
 
 func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddress, error) {
@@ -136,6 +137,9 @@ func loadBreakGlassAddresses(req *Request, addresses []string) ([]breakGlassAddr
 		}
 		found := findFirstMatch(page.Credentials, isOwn)
 		all[i].CredentialsKnown, all[i].HasCredentials = true, found != nil && len(found.Passkeys)+found.Recovery > 0
+		if found != nil {
+			all[i].credentialsID = found.ID
+		}
 	}
 	return all, err
 }

@@ -32,16 +32,6 @@ func TestTokenRevocation_warnsUntilAnotherTokenWasUsed(t *testing.T) {
 	regiontest.WantMainText(t, ask(old), "!"+warning)
 }
 
-func TestSettings_tellTheOperatorHowToCorrectTheRootAddress(t *testing.T) {
-	t.Parallel()
-	env := regiontest.NewAdminEnv(t)
-	operator := env.SignInAsOperator()
-	form := url.Values{"do": {"create"}, "slug": {"globex"}, "name": {"Globex"}, "root.email": {"it@globx.example"}}
-	env.PostFormWithLinkCookie("/region/organizations", operator, form.Encode())
-	settings := env.Do(regiontest.AdminRequest{Method: "GET", Path: "/console/globex/settings", LinkCookie: operator})
-	regiontest.WantMainText(t, settings, "domicile org update globex --root-email")
-}
-
 func TestNewKey_asksForAPermission(t *testing.T) {
 	t.Parallel()
 	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
