@@ -75,6 +75,12 @@ func (a *account) requiresProductLogin(view *state.View) bool {
 	return a.kind == directory.AccountInvited && view.Settings().HasProductLogin()
 }
 
+// needsCodeWithPasskey reports whether a passkey must be followed by an emailed code. An employee
+// keeps a passkey after leaving, but loses the mailbox.
+func (a *account) needsCodeWithPasskey() bool {
+	return a.kind != directory.AccountInvited || a.orgState.OffersSSO(a.email)
+}
+
 // usesRecoveryCodes reports whether the account can have recovery codes. Invited users do not need them, because they
 // can sign in with an emailed code alone.
 func (a *account) usesRecoveryCodes() bool {

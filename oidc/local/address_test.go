@@ -14,7 +14,7 @@ import (
 
 const sharedAddress = "it@acme.example"
 
-// signIn signs in with a passkey.
+// signIn signs in with a passkey, and with the emailed code if one is needed.
 func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	h.Helper()
 	browser, response := h.signChallenge(key)
@@ -22,7 +22,14 @@ func (h *harness) signIn(key *localtest.Authenticator) Caller {
 	if err != nil {
 		h.Fatal(err)
 	}
-	return h.callerForSignIn(step.SignedIn)
+	if step.SignedIn != nil {
+		return h.callerForSignIn(step.SignedIn)
+	}
+	result, err := h.SignInWithCode(h.Context(), newBrowser(step.Code), h.takeEmails()[0].Code)
+	if err != nil {
+		h.Fatal(err)
+	}
+	return h.callerForSignIn(&result)
 }
 
 // signInAsRoot enrolls a new passkey for the root user and signs in with it.

@@ -7,9 +7,9 @@
 //
 // The required factors depend on the kind of account at the time the session opens:
 //
-//	root          a passkey, or a recovery code and then an emailed code
-//	break-glass   a passkey or a recovery code, and then an emailed code
-//	invited       a passkey or an emailed code, unless the organization requires single sign-on
+//	root, break-glass              a passkey or a recovery code, and then an emailed code
+//	invited, with single sign-on   an emailed code, also after a passkey; nothing if single sign-on is required
+//	invited, without it            a passkey or an emailed code
 //
 // If the region has a product login, invited users have neither. The operator's product vouches for them instead (productlogin.go,
 // vouching.go).

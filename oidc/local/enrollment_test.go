@@ -230,12 +230,7 @@ func (h *harness) callerForSignIn(result *SignInResult) Caller {
 func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	h.enroll(rootAddress, key)
-	browser, response := h.signChallenge(key)
-	step, err := h.SignInWithPasskey(t.Context(), browser, response)
-	if err != nil {
-		t.Fatal(err)
-	}
-	root := h.callerForSignIn(step.SignedIn)
+	root := h.signIn(key)
 	keys, err := h.ListCredentials(t.Context(), root)
 	if err != nil || !keys.RecentSignIn || len(keys.Passkeys) != 1 || keys.RemainingCodes != 10 || !keys.CanHaveCodes ||
 		keys.Email != rootAddress {
@@ -254,13 +249,10 @@ func TestCredentials_changesRequireRecentSignIn(t *testing.T) {
 	if err := h.RemovePasskey(t.Context(), root, keys.Passkeys[0].ID); err != nil {
 		t.Errorf("removed twice: %v", err)
 	}
-	browser, response = h.signChallenge(key)
+	browser, response := h.signChallenge(key)
 	_, err = h.SignInWithPasskey(t.Context(), browser, response)
 	h.assertRefusal(err, ReasonPasskeyUnknown)
-	browser, response = h.signChallenge(second)
-	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
-		t.Errorf("the second passkey: %v", err)
-	}
+	h.signIn(second)
 	if codes, err := h.RegenerateRecoveryCodes(t.Context(), root); err != nil || len(codes.Recovery) != 10 {
 		t.Fatal(err)
 	}
@@ -299,11 +291,7 @@ func TestCredentials_rejectUnauthorizedCallers(t *testing.T) {
 	_, err = h.RegenerateRecoveryCodes(t.Context(), h.callerForSignIn(&result))
 	h.assertRefusal(err, ReasonNotLocal)
 
-	browser, response = h.signChallenge(key)
-	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil {
-		t.Fatal(err)
-	}
-	root := h.callerForSignIn(step.SignedIn)
+	root := h.signIn(key)
 	sso := root
 	session := *root.Session
 	session.Kind = directory.SessionSSO

@@ -15,7 +15,7 @@ import (
 func (s *Service) buildSignInCodeEmail(acct *account, c *challenge, l *ui.Language) mail.Message {
 	name, code := acct.organization.Name, c.formatCode()
 	why := l.Text("You received this email because someone requested a sign-in code for your account. If this wasn’t you, you can safely ignore this email. No one can sign in without the code.")
-	if acct.kind != directory.AccountInvited {
+	if c.FirstFactor.isSet() {
 		why = l.Text("You received this email because someone tried to sign in with your passkey or recovery code. If this wasn’t you, contact an owner of %s immediately.", name)
 	}
 	msg := mail.Message{
@@ -96,7 +96,7 @@ func (s *Service) buildEnrollmentEmail(acct *account, link string) mail.Message 
 	switch {
 	case acct.kind == directory.AccountRoot:
 		msg.Text = []string{
-			l.Text("This email address belongs to the root account of %s. The root account signs in with a passkey, not through the identity provider.", name),
+			l.Text("This email address belongs to the root account of %s. The root account signs in with a passkey and an emailed code, not through the identity provider.", name),
 		}
 		msg.TextAfterButton = append(msg.TextAfterButton,
 			l.Text("Save this link in case you lose your passkey: %s", s.origin+EmergencyPath+acct.brandQuery()))

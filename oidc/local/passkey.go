@@ -127,8 +127,8 @@ func (s *Service) signInWithPasskey(ctx context.Context, browser *Browser, respo
 	return step, refusal
 }
 
-// completePasskeyStep continues a sign-in after the passkey assertion has been verified. For a break-glass account, it
-// emails a code. For any other account, it opens the session.
+// completePasskeyStep continues a sign-in after the passkey assertion has been verified. It emails a
+// code if the account needs one, and otherwise opens the session.
 func (s *Service) completePasskeyStep(
 	ctx context.Context, view *state.View, c *challenge, browser *Browser, credentials *directory.Credentials,
 	used *webauthn.Credential,
@@ -141,7 +141,7 @@ func (s *Service) completePasskeyStep(
 	if !ok {
 		return FirstStepResult{}, newRefusal(ReasonNotAllowed, nil)
 	}
-	if acct.kind == directory.AccountBreakGlass {
+	if acct.needsCodeWithPasskey() {
 		id := seal.HashToken(string(used.ID))
 		c.FirstFactor = firstFactor{Passkey: id[:], SignCount: used.Authenticator.SignCount}
 		cookie, refusal := s.issueCode(ctx, c, &acct, browser, "", guestLinks{})

@@ -8,10 +8,10 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/oidc/local/localtest"
 )
 
-// The root user enrolls through an emailed link and then signs in with only the passkey.
-func TestPasskey_signsInRootUser(t *testing.T) {
+func TestPasskey_rootUserNeedsEmailedCode(t *testing.T) {
 	h, key := newHarness(t), newAuthenticator()
 	enrolled := h.enroll(rootAddress, key)
 	if enrolled.Passkey == "" || len(enrolled.Recovery) != directory.MaxRecoveryCodes || enrolled.NextToken == "" {
@@ -19,15 +19,19 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	}
 	browser, response := h.signChallenge(key)
 	step, err := h.SignInWithPasskey(t.Context(), browser, response)
-	if err != nil || step.SignedIn == nil {
+	if err != nil || step.SignedIn != nil || step.ClearCookie != "__Host-domicile_passkey" {
 		t.Fatalf("%+v, %v", step, err)
 	}
-	if step.SignedIn.MaxAge != 12*time.Hour || step.ClearCookie != "__Host-domicile_passkey" {
-		t.Errorf("signed in %+v", step)
+	code := h.takeCode(rootAddress)
+	_, err = h.SignInWithCode(t.Context(), newBrowser(step.Code), "0000 0000")
+	h.assertRefusal(err, ReasonCodeWrong)
+	result, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), code)
+	if err != nil || result.MaxAge != 12*time.Hour {
+		t.Fatalf("%+v, %v", result, err)
 	}
-	session := h.sessionForSignIn(step.SignedIn)
+	session := h.sessionForSignIn(&result)
 	if session.Kind != directory.SessionLocal || session.Agent != "Firefox on Linux" || session.Address != "192.0.2.1" ||
-		!slices.Equal(session.Methods, methodsPasskey) {
+		!slices.Equal(session.Methods, methodsPasskeyAndCode) {
 		t.Errorf("session %+v", session)
 	}
 	o, _ := h.FSM.View().Organization(acme)
@@ -35,14 +39,36 @@ func TestPasskey_signsInRootUser(t *testing.T) {
 	if !ok || root.ID != session.User || root.Email() != rootAddress {
 		t.Errorf("root user %+v", root)
 	}
-	if len(h.takeEmails()) != 0 {
-		t.Error("an email was sent")
+	if again := h.signIn(key); again.User.ID != root.ID {
+		t.Errorf("the second sign-in is that of %+v", again.User)
 	}
+}
 
-	browser, response = h.signChallenge(key)
-	if step, err = h.SignInWithPasskey(t.Context(), browser, response); err != nil ||
-		h.sessionForSignIn(step.SignedIn).User != root.ID {
-		t.Errorf("second sign-in: %v", err)
+func TestPasskey_invitedUserNeedsEmailedCodeOnceSSOCouldBeRequired(t *testing.T) {
+	h, staff, guest := newHarness(t), newAuthenticator(), newAuthenticator()
+	h.enroll(staffAddress, staff)
+	h.enroll(guestAddress, guest)
+	wantMethods := func(name string, key *localtest.Authenticator, want []string) {
+		t.Helper()
+		if got := h.signIn(key).Session.Methods; !slices.Equal(got, want) {
+			t.Errorf("%s: signed in with %v, want %v", name, got, want)
+		}
+	}
+	wantMethods("without a connection", staff, methodsPasskey)
+	h.addConnection()
+	wantMethods("in the organization's domain", staff, methodsPasskeyAndCode)
+	wantMethods("outside its domains", guest, methodsPasskey)
+}
+
+func TestPasskey_opensNoSessionForEmployeeWithoutMail(t *testing.T) {
+	for _, address := range []string{rootAddress, breakGlassAddress, staffAddress} {
+		h, key := newHarness(t), newAuthenticator()
+		h.addConnection()
+		h.enroll(address, key)
+		h.deps.Mail = nil
+		browser, response := h.signChallenge(key)
+		_, err := h.SignInWithPasskey(t.Context(), browser, response)
+		h.assertRefusal(err, ReasonEmailUnavailable)
 	}
 }
 
@@ -110,7 +136,11 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 		h.assertRefusal(err, want)
 	}
 	browser, response := h.signChallenge(key)
-	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
+	step, err := h.SignInWithPasskey(t.Context(), browser, response)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := h.SignInWithCode(t.Context(), newBrowser(step.Code), h.takeCode(rootAddress)); err != nil {
 		t.Fatal(err)
 	}
 	check(browser, response, ReasonReplayed)
@@ -119,7 +149,7 @@ func TestPasskey_refusesInvalidAssertions(t *testing.T) {
 	check(other, response, ReasonPasskey) // the challenge was issued to another browser
 	renamed := other
 	renamed.Cookies[0].Name = "__Host-domicile_code"
-	_, err := h.SignInWithCode(t.Context(), renamed, "12345678")
+	_, err = h.SignInWithCode(t.Context(), renamed, "12345678")
 	h.assertRefusal(err, ReasonChallengeInvalid)
 
 	otherRegion := h.newService("us", origin+"/login")
@@ -164,11 +194,8 @@ func TestPasskey_detectsClonedAuthenticator(t *testing.T) {
 	key.Counter = 7
 	h.enroll(rootAddress, key)
 	key.Counter = 8
+	h.signIn(key)
 	browser, response := h.signChallenge(key)
-	if _, err := h.SignInWithPasskey(t.Context(), browser, response); err != nil {
-		t.Fatal(err)
-	}
-	browser, response = h.signChallenge(key)
 	_, err := h.SignInWithPasskey(t.Context(), browser, response)
 	h.assertRefusal(err, ReasonPasskeyCloned)
 }

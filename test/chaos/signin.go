@@ -200,22 +200,16 @@ func (f *signInFixture) signInAll(ctx context.Context) error {
 		} else if _, _, err := browser.SignIn(ctx, f.login, u.email, clientSecret); err != nil {
 			return fmt.Errorf("sign in %s: %w", u.email, err)
 		}
-		loginURL, err := url.Parse(f.login)
-		if err != nil {
-			return err
-		}
-		cookies := browser.Cookies(loginURL)
-		i := slices.IndexFunc(cookies, func(c *http.Cookie) bool { return strings.HasSuffix(c.Name, "domicile_session") })
-		if i < 0 {
+		if u.session = f.findSessionCookie(browser); u.session == nil {
 			return fmt.Errorf("%s is not signed in", u.email)
 		}
-		u.session = cookies[i]
 	}
 	return nil
 }
 
 var (
 	enrollmentLinkPattern = regexp.MustCompile(`(?m)^ +(http://\S+/login/setup/\S+?)\s*$`)
+	emailCodePattern      = regexp.MustCompile(`(?m)^ +(\d{4} \d{4})\s*$`)
 	passkeyOptionsPattern = regexp.MustCompile(`data-options="([^"]*)"`)
 )
 
@@ -226,25 +220,48 @@ func (f *signInFixture) signInAsRoot(ctx context.Context, browser *oidctest.Brow
 	}
 	origin := strings.TrimSuffix(f.login, "/login")
 	key := localtest.Authenticator{Origin: origin, Domain: "localhost"}
-	link, err := f.awaitEnrollmentLink(ctx, email)
+	link, err := f.awaitEmail(ctx, email, enrollmentLinkPattern)
 	if err != nil {
 		return err
 	}
-	return errors.Join(submitPasskey(ctx, browser, origin, link, key.Create),
+	err = errors.Join(submitPasskey(ctx, browser, origin, link, key.Create),
 		submitPasskey(ctx, browser, origin, f.login+"/local", key.Get))
+	if err != nil || f.findSessionCookie(browser) != nil { // Up to v0.43, the passkey is enough.
+		return err
+	}
+	code, err := f.awaitEmail(ctx, email, emailCodePattern)
+	if err != nil {
+		return err
+	}
+	_, _, err = sendBrowserRequest(ctx, browser, http.MethodPost, f.login+"/local/code", origin, url.Values{"code": {code}}.Encode())
+	return err
 }
 
-// awaitEnrollmentLink waits for an email to the given recipient and returns the enrollment link that it contains.
-func (f *signInFixture) awaitEnrollmentLink(ctx context.Context, to string) (string, error) {
+// findSessionCookie returns nil if the browser is not signed in.
+func (f *signInFixture) findSessionCookie(browser *oidctest.Browser) *http.Cookie {
+	loginURL, err := url.Parse(f.login)
+	if err != nil {
+		return nil
+	}
+	for _, cookie := range browser.Cookies(loginURL) {
+		if strings.HasSuffix(cookie.Name, "domicile_session") {
+			return cookie
+		}
+	}
+	return nil
+}
+
+// awaitEmail waits for an email to the given recipient that matches the pattern, and returns the first submatch.
+func (f *signInFixture) awaitEmail(ctx context.Context, to string, pattern *regexp.Regexp) (string, error) {
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline) &&
 		ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		for _, email := range f.inbox.Messages() {
-			if match := enrollmentLinkPattern.FindStringSubmatch(email.Body); match != nil && slices.Contains(email.To, to) {
+			if match := pattern.FindStringSubmatch(email.Body); match != nil && slices.Contains(email.To, to) {
 				return match[1], nil
 			}
 		}
 	}
-	return "", errors.New("no email with an enrollment link arrived")
+	return "", fmt.Errorf("no email to %s matches %s", to, pattern)
 }
 
 // submitPasskey loads a page, passes its WebAuthn options to the authenticator, and submits the authenticator's

@@ -100,7 +100,7 @@ func onboardCustomer(t *testing.T, withJavaScript bool) (owner context.Context, 
 	if email = "owner@" + slug + ".example"; withJavaScript {
 		addAuthenticator(t, owner)
 		enrollPasskey(t, owner, awaitEmail(t, rootEmail, enrollmentLink))
-		signInWithPasskey(t, owner, eu.LoginURL+"/local?return_to=/console")
+		signInWithPasskey(t, owner, eu.LoginURL+"/local?return_to=/console", rootEmail)
 	} else {
 		runStep(t, operator, "open the people page", chromedp.Navigate(console+"/people"))
 		runStep(t, operator, "open the dialog", chromedp.Click("details.dialog > summary"))

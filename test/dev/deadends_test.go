@@ -55,7 +55,7 @@ func TestBrowser_newRootUserFindsTheirSignIn(t *testing.T) {
 	awaitText(t, o.owner, o.region.LoginURL+"/emergency", "Is this your first sign-in?")
 	takeScreenshots(t, o.owner, "root-sign-in")
 	location, _ := currentPage(o.owner)
-	signInWithPasskey(t, o.owner, location)
+	signInWithPasskey(t, o.owner, location, "root@"+o.domain)
 	awaitText(t, o.owner, o.setup, "0 of 10 steps done")
 }
 

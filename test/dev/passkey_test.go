@@ -52,25 +52,40 @@ func callAsOperator(t *testing.T, r dev.RegionManifest, method, path string, bod
 // the newest matching email.
 func awaitEmail(t *testing.T, to string, pattern *regexp.Regexp) string {
 	t.Helper()
+	return awaitLaterEmail(t, to, pattern, 0)
+}
+
+// awaitLaterEmail is like awaitEmail, but ignores the given number of earlier matching emails.
+func awaitLaterEmail(t *testing.T, to string, pattern *regexp.Regexp, earlier int) string {
+	t.Helper()
 	deadline := time.Now().Add(wait.Timeout)
 	for time.Now().Before(deadline) {
-		_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
-		var emails []mailtest.Message
-		if err == nil {
-			err = json.Unmarshal(raw, &emails)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, email := range slices.Backward(emails) {
-			if found := pattern.FindStringSubmatch(email.Body); found != nil && slices.Contains(email.To, to) {
-				return found[1]
-			}
+		if found := findInEmails(t, to, pattern); len(found) > earlier {
+			return found[len(found)-1]
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
 	t.Fatalf("no email to %s matches %s", to, pattern)
 	return ""
+}
+
+// findInEmails returns the first submatch from each matching email to the recipient, oldest first.
+func findInEmails(t *testing.T, to string, pattern *regexp.Regexp) (matches []string) {
+	t.Helper()
+	_, raw, err := region.SendJSONRequest(t.Context(), client, http.MethodGet, devEnv.Mail.Inbox+"/messages", "", "", nil)
+	var emails []mailtest.Message
+	if err == nil {
+		err = json.Unmarshal(raw, &emails)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, email := range emails {
+		if found := pattern.FindStringSubmatch(email.Body); found != nil && slices.Contains(email.To, to) {
+			matches = append(matches, found[1])
+		}
+	}
+	return matches
 }
 
 var (
@@ -92,16 +107,23 @@ func enrollPasskey(t *testing.T, browser context.Context, link string) {
 	takeScreenshots(t, browser, "recovery-codes")
 }
 
-func signInWithPasskey(t *testing.T, browser context.Context, page string) {
+// signInWithPasskey signs in with a passkey, and with the code that the address then gets.
+func signInWithPasskey(t *testing.T, browser context.Context, page, address string) {
 	t.Helper()
 	const button = `form[data-passkey="get"] button`
+	earlier := len(findInEmails(t, address, emailCode))
 	runStep(t, browser, "open the sign-in page", chromedp.Navigate(page), chromedp.WaitEnabled(button))
 	takeScreenshots(t, browser, "entrance-"+path.Base(page))
 	runStep(t, browser, "use the passkey", chromedp.Click(button))
+	withoutQuery, _, _ := strings.Cut(page, "?")
+	awaitText(t, browser, withoutQuery+"/code", "Enter the code")
+	takeScreenshots(t, browser, "code")
+	runStep(t, browser, "type the code", chromedp.SendKeys("#code", awaitLaterEmail(t, address, emailCode, earlier)))
+	clickAndWait(t, browser, "type the code", `form button`)
 }
 
-// The root user and a break-glass account enroll passkeys through emailed links and sign in. The root user needs only
-// the passkey. The break-glass account also needs an emailed code, and can access only the sign-in settings.
+// The root user and a break-glass account enroll passkeys through emailed links, and sign in with them
+// and an emailed code. The break-glass account can access only the sign-in settings.
 func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
 	t.Parallel()
 	eu := devEnv.Regions[1]
@@ -123,7 +145,7 @@ func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
 	runStep(t, root, "open the email's guide", chromedp.Navigate(awaitEmail(t, rootEmail, guideLink)))
 	awaitText(t, root, home+"/guides/passkeys.html", "Set up passkeys")
 	enrollPasskey(t, root, awaitEmail(t, rootEmail, enrollmentLink))
-	signInWithPasskey(t, root, eu.LoginURL+"/local")
+	signInWithPasskey(t, root, eu.LoginURL+"/local", rootEmail)
 	awaitText(t, root, home+"/console/"+slug+"/setup", "Set up Key Works")
 	runStep(t, root, "open the home page", chromedp.Navigate(home))
 	awaitText(t, root, home, "Signed in until")
@@ -146,11 +168,7 @@ func TestBrowser_signsInWithEnrolledPasskeys(t *testing.T) {
 	breakGlass := newBrowser(t)
 	addAuthenticator(t, breakGlass)
 	enrollPasskey(t, breakGlass, awaitEmail(t, breakGlassEmail, enrollmentLink))
-	signInWithPasskey(t, breakGlass, eu.LoginURL+"/emergency")
-	awaitText(t, breakGlass, eu.LoginURL+"/emergency/code", "Enter the code")
-	takeScreenshots(t, breakGlass, "code")
-	runStep(t, breakGlass, "type the code", chromedp.SendKeys("#code", awaitEmail(t, breakGlassEmail, emailCode)))
-	clickAndWait(t, breakGlass, "type the code", `form button`)
+	signInWithPasskey(t, breakGlass, eu.LoginURL+"/emergency", breakGlassEmail)
 	awaitText(t, breakGlass, home+"/console/"+slug, "Break-glass access")
 	takeScreenshots(t, breakGlass, "break-glass-home")
 	runStep(t, breakGlass, "read the settings", chromedp.Navigate(home+"/api/v1"+organization))

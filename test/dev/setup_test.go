@@ -44,7 +44,7 @@ func startGuidedSetup(t *testing.T) *newOrganization {
 	})
 	addAuthenticator(t, o.owner)
 	enrollPasskey(t, o.owner, awaitEmail(t, "root@"+o.domain, enrollmentLink))
-	signInWithPasskey(t, o.owner, o.region.LoginURL+"/emergency?return_to=/console/"+slug+"/setup")
+	signInWithPasskey(t, o.owner, o.region.LoginURL+"/emergency?return_to=/console/"+slug+"/setup", "root@"+o.domain)
 	awaitText(t, o.owner, o.setup, "0 of 10 steps done")
 	return o
 }

@@ -287,18 +287,18 @@ func (c *secretCollector) enrollPasskeys(t *testing.T) {
 	}
 }
 
-// signInWithoutIdP signs in without the identity provider. The root user uses a passkey. A break-glass account uses a
-// recovery code and an emailed code.
+// signInWithoutIdP signs in without the identity provider. The root user uses a passkey, and a break-glass account a
+// recovery code. Both then enter an emailed code.
 func (c *secretCollector) signInWithoutIdP(
 	t *testing.T, browser *oidctest.Browser, loginPath string, key *localtest.Authenticator, recovery, address string,
 ) *http.Response {
 	t.Helper()
 	if loginPath == "/login/local" {
 		assertion := c.runAuthenticator(t, c.fetchPasskeyOptions(t, browser, loginPath), key.Get)
-		resp, _ := c.requestPage(t, browser, loginPath+"/passkey", url.Values{"response": {assertion}})
-		return resp
+		c.requestPage(t, browser, loginPath+"/passkey", url.Values{"response": {assertion}})
+	} else {
+		c.requestPage(t, browser, loginPath+"/recovery", url.Values{"email": {address}, "recovery": {recovery}})
 	}
-	c.requestPage(t, browser, loginPath+"/recovery", url.Values{"email": {address}, "recovery": {recovery}})
 	code := c.inbox.awaitEmail(t, address, emailCode)
 	c.record("emailed code", code)
 	c.record("emailed code without spaces", strings.ReplaceAll(code, " ", ""))

@@ -91,7 +91,7 @@ func TestSignedOutPage_omitsIdPAfterLocalSignIn(t *testing.T) {
 	b := env.NewBrowser()
 	key := env.NewAuthenticator()
 	enroll(env, regiontest.RootEmail, key)
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	resp := env.Post(b, "/logout", nil)
 	wantRedirect(env, resp, "/logout?alone")
 	page := env.GetPage(b, "/logout?alone")

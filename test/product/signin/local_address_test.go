@@ -20,7 +20,7 @@ func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 	key := env.NewAuthenticator()
 	enroll(env, regiontest.RootEmail, key)
 	b := env.NewBrowser()
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	wantPage(env, env.GetPage(b, "/account/keys"), http.StatusOK, "New email address")
 	wantPage(env, env.Post(b, "/account/keys/address", url.Values{"email": {regiontest.BreakGlassEmail}}), http.StatusBadRequest,
 		"needs its own email address")
@@ -34,7 +34,7 @@ func TestLocal_rootEmailCanBeChangedAndReverted(t *testing.T) {
 		"email address is now it@acme.example")
 	wantSignedOut(env, b)
 	wantRedirect(env, env.Post(b, "/account/address", url.Values{"code": {code}}), "/login/local?return_to=%2Faccount%2Fkeys")
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	env.AddUser(directory.SourceSCIM, "founder", regiontest.RootEmail)
 
 	o, _ := env.Ledger.FSM.View().Organization(env.ID)

@@ -51,6 +51,25 @@ func signInWithPasskey(env *regiontest.LocalEnv, b *oidctest.Browser, path strin
 	})
 }
 
+// signInAsRoot signs in with the passkey, and then with the code that the root user gets.
+func signInAsRoot(env *regiontest.LocalEnv, b *oidctest.Browser, path string, key *localtest.Authenticator) regiontest.Reply {
+	env.Env.T.Helper()
+	return enterRootCode(env, b, signInWithPasskey(env, b, path, key))
+}
+
+// enterRootCode follows the response to the root user's passkey, and enters the emailed code.
+func enterRootCode(env *regiontest.LocalEnv, b *oidctest.Browser, asked regiontest.Reply) regiontest.Reply {
+	env.Env.T.Helper()
+	isSignedIn := findSetCookie(asked, "domicile_session") != nil
+	page := regiontest.MustParseURL(env.Env.T, asked.Header.Get("Location"))
+	if isSignedIn || !strings.HasSuffix(page.Path, "/code") {
+		env.Env.T.Fatalf("the passkey led to %q with status %d, want the page for a code\n%s", page, asked.Status, asked.Body)
+	}
+	o, _ := env.Ledger.FSM.View().Organization(env.ID)
+	code := env.ExtractFromEmail(o.Record().RootEmail, regiontest.EmailCodePattern)
+	return env.Post(b, page.Path, url.Values{"code": {code}, "return_to": {page.Query().Get("return_to")}})
+}
+
 // wantRedirect checks that the response is a 303 redirect to the given location.
 func wantRedirect(env *regiontest.LocalEnv, a regiontest.Reply, to string) {
 	env.Env.T.Helper()

@@ -17,14 +17,16 @@ import (
 
 // The root user enrolls through an emailed link and can then sign in with just a passkey. Requests alternate between
 // the nodes.
-func TestLocal_rootSignsInWithPasskey(t *testing.T) {
+func TestLocal_rootSignsInWithPasskeyAndCode(t *testing.T) {
 	env := regiontest.NewLocalEnv(t)
 	key := env.NewAuthenticator()
 	if codes := enroll(env, regiontest.RootEmail, key); len(codes) != 10 {
 		t.Fatalf("codes %v", codes)
 	}
 	b := env.NewBrowser()
-	signedIn := signInWithPasskey(env, b, "/login/local?return_to=%2Faccount%2Fkeys", key)
+	asked := signInWithPasskey(env, b, "/login/local?return_to=%2Faccount%2Fkeys", key)
+	wantSignedOut(env, b)
+	signedIn := enterRootCode(env, b, asked)
 	wantRedirect(env, signedIn, "/account/keys")
 	session := findSetCookie(signedIn, "domicile_session")
 	if session == nil || !session.HttpOnly || session.Path != "/" || session.Domain != "" ||
@@ -35,7 +37,7 @@ func TestLocal_rootSignsInWithPasskey(t *testing.T) {
 	if record := storedSession(env, b); record == nil || record.Kind != directory.SessionLocal || record.Address == "" {
 		t.Errorf("session %+v", record)
 	}
-	if used := findSetCookie(signedIn, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
+	if used := findSetCookie(asked, "domicile_passkey"); used == nil || used.MaxAge >= 0 {
 		t.Errorf("the challenge cookie was not deleted: %v", used)
 	}
 	wantPage(env, env.GetPage(b, "/account"), http.StatusOK, `href="/account/keys"`)
@@ -51,17 +53,17 @@ func TestLocal_rootLandsInSetupUntilThereIsAConnection(t *testing.T) {
 	enroll(env, regiontest.RootEmail, root)
 	enroll(env, regiontest.InvitedEmail, guest)
 	b := env.NewBrowser()
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", root), rootHome)
-	wantRedirect(env, signInWithPasskey(env, env.NewBrowser(), "/login/local?return_to=%2Faccount", root), "/account")
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", root), rootHome)
+	wantRedirect(env, signInAsRoot(env, env.NewBrowser(), "/login/local?return_to=%2Faccount", root), "/account")
 	wantRedirect(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", guest), "/")
 
 	env.Post(b, "/console/acme", regiontest.DefaultFormValues(t, env.GetPage(b, "/console/acme"), "dismiss"))
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", root), "/")
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", root), "/")
 
 	env.Connection, env.Settings.AuthMethod = "connection", directory.AuthBasic
 	env.StartProvider()
 	env.PutConnection(true)
-	wantRedirect(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", root), "/")
+	wantRedirect(env, signInAsRoot(env, env.NewBrowser(), "/login/local", root), "/")
 }
 
 // A break-glass sign-in requires a passkey or recovery code, followed by an emailed code. Each code works once, the
@@ -265,7 +267,7 @@ func TestAttack55_challengesCannotBeReused(t *testing.T) {
 
 	// Replay the response. The ledger records the challenge as used, so a copy of the cookie does not help.
 	savedCookies := b.Cookies(u)
-	wantRedirect(env, env.Post(b, "/login/local/passkey", form), rootHome)
+	wantRedirect(env, enterRootCode(env, b, env.Post(b, "/login/local/passkey", form)), rootHome)
 	thief := env.NewBrowser()
 	thief.SetCookies(u, savedCookies)
 	wantPage(env, env.Post(thief, "/login/local/passkey", form), http.StatusBadRequest, "expired")
@@ -300,9 +302,9 @@ func TestLocal_preventsCSRFAndSessionFixation(t *testing.T) {
 			http.StatusForbidden, "submitted from other sites")
 	}
 	b := env.NewBrowser()
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	before := storedSession(env, b)
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	after := storedSession(env, b)
 	if _, open := env.Ledger.FSM.View().Session(before.Hash); open || after == nil || after.ID == before.ID {
 		t.Errorf("sessions %v and %v", before, after)
@@ -346,7 +348,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 	enroll(env, regiontest.RootEmail, key)
 	b := env.NewBrowser()
 	wantRedirect(env, env.GetPage(b, "/account/keys"), "/login/local?return_to=%2Faccount%2Fkeys")
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 
 	second := env.NewAuthenticator()
 	page := env.GetPage(b, "/account/keys")
@@ -369,7 +371,7 @@ func TestLocal_managesPasskeysAndRecoveryCodes(t *testing.T) {
 		"Invalid passkey ID")
 	wantPage(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", key), http.StatusForbidden,
 		"invalid or no longer accepted")
-	wantRedirect(env, signInWithPasskey(env, env.NewBrowser(), "/login/local", second), rootHome)
+	wantRedirect(env, signInAsRoot(env, env.NewBrowser(), "/login/local", second), rootHome)
 
 	env.Ledger.Advance(16 * time.Minute)
 	page = env.GetPage(b, "/account/keys")
@@ -472,7 +474,7 @@ func TestLocal_ownerSendsEnrollmentLinks(t *testing.T) {
 	enroll(env, regiontest.RootEmail, key)
 	enroll(env, regiontest.BreakGlassEmail, spare)
 	b := env.NewBrowser()
-	wantRedirect(env, signInWithPasskey(env, b, "/login/local", key), rootHome)
+	wantRedirect(env, signInAsRoot(env, b, "/login/local", key), rootHome)
 	send := func(b *oidctest.Browser, organization, address string) (int, string) {
 		t.Helper()
 		a := doJSON(env.Env, b, http.MethodPost, env.SignInURL("/api/v1/organizations/"+organization+"/setup-mails"),
@@ -526,7 +528,7 @@ func TestLocal_ownerListsAndDeletesCredentials(t *testing.T) {
 	enroll(env, regiontest.BreakGlassEmail, spare)
 	enroll(env, regiontest.InvitedEmail, guest)
 	owner, invited := env.NewBrowser(), env.NewBrowser()
-	wantRedirect(env, signInWithPasskey(env, owner, "/login/local", root), rootHome)
+	wantRedirect(env, signInAsRoot(env, owner, "/login/local", root), rootHome)
 	wantRedirect(env, signInWithPasskey(env, invited, "/login/local", guest), "/")
 	env.TakeEmails()
 	send := func(b *oidctest.Browser, method, subpath string) (int, string) {

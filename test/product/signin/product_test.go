@@ -228,7 +228,7 @@ func TestProductLogin_leavesTheRootUsersSignInAlone(t *testing.T) {
 	enroll(env, regiontest.RootEmail, key)
 	const again = "/login/emergency?return_to=%2Faccount%2Fkeys"
 	wantRedirect(env, env.GetPage(b, "/account/keys"), again)
-	wantRedirect(env, signInWithPasskey(env, b, again, key), "/account/keys")
+	wantRedirect(env, signInAsRoot(env, b, again, key), "/account/keys")
 	wantPage(env, env.GetPage(b, "/account/keys"), http.StatusOK, "10 left")
 }
 
