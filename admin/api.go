@@ -32,10 +32,11 @@ func (s *Service) describeAPI(a *directory.API) api.API {
 			DefaultScopes:     a.DefaultScopes,
 			AssertionLifetime: int64(time.Duration(a.AssertionLifetime) * time.Microsecond / time.Second),
 		},
-		Rotating: a.IsRotating(),
-		Issuer:   s.deps.Region.Issuer(),
-		Created:  a.Created.UTC(),
-		Modified: a.Modified.UTC(),
+		Rotating:    a.IsRotating(),
+		CreatorLeft: a.Author.IsRevoked(),
+		Issuer:      s.deps.Region.Issuer(),
+		Created:     a.Created.UTC(),
+		Modified:    a.Modified.UTC(),
 	}
 }
 

@@ -25,6 +25,7 @@ func (s *Service) toAPIApplication(a *directory.Application) api.Application {
 		ApplicationFields: fields,
 		Public:            a.IsPublic(),
 		Rotating:          a.IsRotating(),
+		CreatorLeft:       a.Authors.IsRevoked(),
 		Issuer:            s.deps.Region.Issuer(),
 		Created:           a.Created.UTC(),
 		Modified:          a.Modified.UTC(),

@@ -26,7 +26,8 @@ const (
 
 // ErrKeyStopped is the error for a key or link whose holder is not an active owner. Only somebody who has its secret gets it.
 var ErrKeyStopped = directory.Errorf(directory.KindUnauthenticated, "",
-	"the API key or link has stopped, because it belongs to someone who is no longer an active owner; ask one of the organization's owners")
+	"the API key or link has stopped, because it belongs to someone who is no longer an active owner, or has not signed in since "+
+		"their reactivation; ask one of the organization's owners")
 
 func (s *Service) linkURL(secret string) api.Secret {
 	return api.Secret(s.deps.Region.Origin() + EnterPath + secret)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -68,8 +69,8 @@ func validateConsoleLink(call api.Call, in *api.NewConsoleLink) error {
 	case strings.Contains(in.Name, "@"):
 		return directory.Errorf(directory.KindInvalid, "name",
 			"use a handle instead of an email address, because the name stays in customers' audit logs")
-	// No list means all permissions. An empty one is more likely a mapping that has matched nothing.
-	case !hasPermissions && (byKey || in.Permissions != nil):
+	// Only the operator's own link, which has no name, gets all permissions. An empty list is more likely a mapping that has matched nothing.
+	case !hasPermissions && (in.Name != "" || in.Permissions != nil):
 		return directory.Errorf(directory.KindInvalid, "permissions", "give the link a set, or at least one permission")
 	case in.Organizations != nil && len(in.Organizations) == 0:
 		return directory.Errorf(directory.KindInvalid, "organizations", "list at least one organization, or omit the field")
@@ -100,8 +101,10 @@ func (s *Service) revokeConsoleLinks(ctx context.Context, call api.Call, in api.
 	})
 	for _, link := range links {
 		call.ID = string(link.ID)
-		holder := newKeyCaller(link)
-		_, err := s.revokeKey(ctx, call, api.KeyRevocation{Cascade: holder.Can(api.Do.CreateOrganizationKey.Spec.Needs())})
+		_, err := s.Propose(ctx, call, &command.DeleteKey{ID: link.ID})
+		if holder := newKeyCaller(link); err == nil && holder.Can(api.Do.CreateOrganizationKey.Spec.Needs()) {
+			err = s.revokeDescendants(ctx, call)
+		}
 		if err == nil {
 			out.Revoked++
 		} else if directory.KindOf(err) != directory.KindNotFound { // Another request may have been faster.

@@ -9,6 +9,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -93,6 +94,7 @@ func (s *Service) prepareKey(
 		return nil, invalidKeyError() // The caller's key was revoked after the request was authenticated.
 	}
 	key.SeparateOwners, key.Creators = true, append(buildCreatorChain(view, creator), call.Actor)
+	key.TeamsWithoutOwners = view.Level() >= levels.V0_44
 	if byKey && key.Expires > creator.Expires {
 		if expires != nil {
 			return nil, directory.Errorf(directory.KindInvalid, "expires_at",
@@ -257,7 +259,7 @@ func (s *Service) hasCreatorLostAccess(view *state.View, k *directory.Key) bool 
 		return !ok || creator.Expired(now)
 	}
 	o, ok := view.Organization(k.Organization)
-	return ok && o.HasLostRole(k.Actor, directory.RoleOwner, now)
+	return ok && o.HasLostRole(k.Actor, directory.RoleOwner, now) || view.HolderOf(k) == directory.ActorFormerRoot
 }
 
 // convertIDs converts a slice of IDs to another string type.

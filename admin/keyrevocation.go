@@ -3,14 +3,18 @@ package admin
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
+	"domicile/service/conflict"
 	"domicile/service/ledger"
 )
 
@@ -18,20 +22,50 @@ import (
 // during the revocation.
 const maxCascadeRounds = 10
 
+// maxNamedDescendants limits the descendants that an error names.
+const maxNamedDescendants = 10
+
 // revokeKey revokes an API key or a link. Once a node has applied the command, it rejects both the key and any browser
 // sessions opened with the key.
 //
-// The error is KindNotFound if the key does not exist. If in.Cascade is set, a missing key is not an error as long as
-// it still has descendants, so a partly failed revocation can be retried.
+// The key is revoked before the caller is asked about its descendants, because it may have leaked. So a missing key is not an error as
+// long as it has descendants, which also lets a partly failed cascade be retried.
 func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevocation) (api.None, error) {
-	_, err := s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID)})
-	if in.Cascade && directory.KindOf(err) == directory.KindNotFound {
-		_, err = s.listKeyDescendants(ctx, call, api.None{})
-	}
-	if !in.Cascade || err != nil {
+	view, err := s.deps.Viewer.View(ctx, state.Confirmed())
+	if err != nil {
 		return api.None{}, err
 	}
-	return api.None{}, s.revokeDescendants(ctx, call)
+	key, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID))
+	keepWork := !exists || key.Kind == directory.KeySetupLink // A link is revoked when its setup is done, and a repeat adds nothing.
+	if in.Cascade != nil {
+		keepWork = !*in.Cascade
+	}
+	_, err = s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID), KeepWork: keepWork && view.Level() >= levels.V0_44})
+	if err != nil && directory.KindOf(err) != directory.KindNotFound {
+		return api.None{}, err
+	}
+	left, listErr := s.listKeyDescendants(ctx, call, api.None{})
+	switch {
+	case directory.KindOf(listErr) == directory.KindNotFound: // Neither the key nor a descendant is left.
+		return api.None{}, err
+	case listErr != nil:
+		return api.None{}, listErr
+	case in.Cascade == nil:
+		return api.None{}, descendantsRemainError(left.Descendants)
+	case *in.Cascade:
+		return api.None{}, s.revokeDescendants(ctx, call)
+	}
+	return api.None{}, nil
+}
+
+func descendantsRemainError(keys []api.KeyDescendant) error {
+	names := collections.Map(keys[:min(len(keys), maxNamedDescendants)], func(k api.KeyDescendant) string { return fmt.Sprintf("%q (%s)", k.Name, k.ID) })
+	if len(keys) > len(names) {
+		names = append(names, fmt.Sprintf("… (%d)", len(keys)))
+	}
+	return directory.Errorf(directory.KindConflict, "cascade",
+		"the key is revoked, but these keys and links that it created still work: %s; repeat the request with cascade=true to revoke them, "+
+			"or with cascade=false to keep them", strings.Join(names, ", ")).Because(conflict.DescendantsRemain.Alone())
 }
 
 // revokeDescendants revokes all keys that were created, directly or indirectly, by the key named in the call. Each key

@@ -55,7 +55,7 @@ func (k *keyChain) assertChainRevoked(t *testing.T) {
 	}
 }
 
-var cascade = api.KeyRevocation{Cascade: true}
+var cascade, noCascade = api.KeyRevocation{Cascade: new(true)}, api.KeyRevocation{Cascade: new(false)}
 
 func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 	for _, level := range []uint64{levels.V0_11, levels.Max} {
@@ -79,8 +79,8 @@ func TestRevokeKey_listsAndRevokesDescendants(t *testing.T) {
 func TestRevokeKey_cascadesThroughRevokedKeys(t *testing.T) {
 	for _, level := range []uint64{levels.V0_11, levels.Max} {
 		k := newKeyChain(t, level)
-		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
-		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID))
+		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID), noCascade)
+		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), noCascade)
 		k.authenticateKey(t, k.grandchild) // Without cascade, the grandchild keeps working.
 		k.reloadFromSnapshot(t)
 		apitest.Run(t, k.harness, api.Do.RevokeKey, apitest.AsOperator("", k.first.ID), cascade)
@@ -95,7 +95,7 @@ func TestRevokeKey_cascadesOnlyWithinScope(t *testing.T) {
 	apitest.WantRejected(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.first.ID),
 		directory.KindNotFound, "", cascade)
 	other := k.CreateOrganization(t, "other")
-	apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID))
+	apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, k.child.ID), noCascade)
 	apitest.WantRejected(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOwner(other, k.child.ID),
 		directory.KindNotFound, "", cascade)
 	k.authenticateKey(t, k.grandchild)
@@ -147,7 +147,7 @@ func TestCreateKey_limitsNumberOfRecordedCreators(t *testing.T) {
 	last := k.grandchild
 	for range 3 * directory.MaxKeys {
 		next := apitest.Run(t, k.harness, api.Do.CreateOrganizationKey, k.newCallWithKey(t, last), creatorKey)
-		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, last.ID))
+		apitest.Run(t, k.harness, api.Do.RevokeOrganizationKey, apitest.AsOperator(k.org, last.ID), noCascade)
 		last = next
 	}
 	stored, _ := k.Ledger.FSM.View().Key(directory.OrganizationID(k.org), directory.KeyID(last.ID))

@@ -56,7 +56,11 @@ func (s *Service) listMachineClients(
 	all := slices.SortedStableFunc(o.MachineClients(), func(a, b *directory.MachineClient) int {
 		return cmp.Compare(a.Created, b.Created)
 	})
-	return api.MachineClients{Clients: collections.Map(all, s.toAPIMachineClient)}, nil
+	return api.MachineClients{Clients: collections.Map(all, func(c *directory.MachineClient) api.MachineClient {
+		out := s.toAPIMachineClient(c)
+		out.CreatorLeft = o.HasLeft(directory.Time(s.deps.Now().UnixMicro()), c.Author)
+		return out
+	})}, nil
 }
 
 func (s *Service) revokeMachineClient(ctx context.Context, call api.Call, _ api.None) (api.None, error) {

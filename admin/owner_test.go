@@ -311,7 +311,7 @@ func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
 		{f.authenticateKey(t, child), false},
 		{f.newKeyCaller("people:write"), false},
 		{f.newKeyCaller("people:write", "owners:write"), true},
-		{f.newKeyCaller("people:write", "teams:write"), true},
+		{f.newKeyCaller("people:write", "teams:write"), false},
 	} {
 		err := newRequest(api.Do.InviteUser,
 			api.NewUser{Email: fmt.Sprintf("owner%d@acme.example", i), Role: "owner"}).run(f, test.caller)
@@ -325,10 +325,13 @@ func TestKeys_legacyKeysCanStillInviteOwners(t *testing.T) {
 		api.NewKey{Name: "Wider", Permissions: []string{"people:write", "owners:write"}})
 }
 
-func TestKeys_teamPermissionsAllowAssigningOwnerRole(t *testing.T) {
+func TestKeys_needOwnersPermissionToAssignOwnerRole(t *testing.T) {
 	f := newOwnersFixture(t, levels.Max)
-	if err := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner").run(f,
-		f.newKeyCaller("teams:write")); err != nil {
+	giveOwner := newRequest(api.Do.GiveRole, api.RoleGiven{}, "member-id", "owner")
+	if err := giveOwner.run(f, f.newKeyCaller("teams:write")); directory.KindOf(err) != directory.KindForbidden {
+		t.Errorf("with teams:write alone: %v", err)
+	}
+	if err := giveOwner.run(f, f.newKeyCaller("teams:write", "owners:write")); err != nil {
 		t.Error(err)
 	}
 	if err := newRequest(api.Do.PreviewAccess, api.AccessTrial{}).run(f, f.newKeyCaller("teams:read")); err != nil {

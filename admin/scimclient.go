@@ -28,7 +28,7 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 		RedirectURIs:  scimclient.RedirectURIs,
 		Created:       scimclient.Created.UTC(),
 		Creator:       scimclient.Creator,
-		CreatorLeft:   o.HasLostRole(scimclient.Creator, directory.RoleOwner, now),
+		CreatorLeft:   o.HasLeft(now, scimclient.Author),
 		Tokens:        collections.Map(tokens, toAPISCIMToken),
 		AuthorizeURL:  s.deps.Region.URL + "/oauth/authorize",
 		TokenURL:      s.deps.Region.URL + "/oauth/token",
@@ -37,7 +37,7 @@ func (s *Service) toAPISCIMClient(o *state.Organization, scimclient *directory.S
 	}
 	if out.Rotating {
 		out.PreviousSecretExpires = scimclient.Previous.Expires.UTCOrNil()
-		out.CreatorLeft = out.CreatorLeft || o.HasLostRole(scimclient.PreviousCreator, directory.RoleOwner, now)
+		out.CreatorLeft = o.HasLeft(now, scimclient.Author, scimclient.PreviousAuthor)
 	}
 	return out
 }

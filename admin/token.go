@@ -90,7 +90,7 @@ func (s *Service) createSCIMToken(ctx context.Context, call api.Call, in api.New
 func (s *Service) listSCIMTokens(_ context.Context, _ api.Call, o *state.Organization, _ api.None) (api.ScimTokens, error) {
 	tokens := collections.Map(slices.Collect(o.TokensOf(directory.TokenBearer, "")), func(t *directory.Token) api.ScimToken {
 		out := toAPISCIMToken(t)
-		out.CreatorLeft = o.HasLostRole(t.Creator, directory.RoleOwner, directory.Time(s.deps.Now().UnixMicro()))
+		out.CreatorLeft = o.HasLeft(directory.Time(s.deps.Now().UnixMicro()), t.Author)
 		return out
 	})
 	return api.ScimTokens{Tokens: tokens, RejectedRequests: int(o.SyncContact().RejectedRequests)}, nil

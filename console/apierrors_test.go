@@ -1,9 +1,13 @@
 package console
 
 import (
+	"cmp"
+	"encoding/json"
 	"go/ast"
 	"go/token"
 	"go/types"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -26,7 +30,9 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 			return true
 		}
 		for _, l := range ui.New().Languages()[1:] {
-			if !l.Has(format) {
+			// The ledger's errors can arrive as plain text, which is matched only against api.json.
+			isFromLedger := filepath.Dir(pos.Filename) == "../fsm"
+			if !l.Has(format) || isFromLedger && readAPITranslations(t, l.Code)[format] == "" {
 				t.Errorf("%s: translations/%s/api.json has no %q", pos, l.Code, format)
 			}
 		}
@@ -39,7 +45,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		"../fsm/hold.go", "../fsm/linkaccount.go", "../fsm/restriction.go", "../fsm/owner.go", "../fsm/role.go", "../fsm/root.go",
 		"../fsm/googlesync.go", "../scim/googlesync/*.go", "../httpapi/googleconsent.go",
 		"../fsm/replacement.go", "../fsm/state/replacement.go",
-		"../fsm/settings.go", "../fsm/team.go", "../fsm/user.go", "../fsm/webhook.go")
+		"../fsm/settings.go", "../fsm/setuplink.go", "../fsm/team.go", "../fsm/user.go", "../fsm/webhook.go")
 	if found < 200 {
 		t.Errorf("found only %d error messages", found)
 	}
@@ -48,6 +54,14 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 			t.Errorf("%q is no longer used; remove it from unreachableFromForms", format)
 		}
 	}
+}
+
+func readAPITranslations(t *testing.T, language string) (texts map[string]string) {
+	data, err := os.ReadFile("../internal/ui/translations/" + language + "/api.json")
+	if err = cmp.Or(err, json.Unmarshal(data, &texts)); err != nil {
+		t.Fatal(err)
+	}
+	return texts
 }
 
 // The restore page gets its reasons as plain text, and finds their translations only in api.json.

@@ -4,7 +4,10 @@ import (
 	"cmp"
 
 	"domicile/internal/api"
+	"domicile/internal/ui"
 )
+
+const returnAdvice = "If directory sync has reactivated that user, it works again after their next sign-in."
 
 // checkKeys adds the API keys and setup links whose holder is no longer an active owner.
 func (l *attentionList) checkKeys() error {
@@ -15,7 +18,7 @@ func (l *attentionList) checkKeys() error {
 		switch key.Status {
 		case "stopped":
 			l.add(urgent, guide, "The API key “%s” has stopped, because its holder is no longer an active owner.", key.Name).
-				link("Adopt or revoke the key", pageURL)
+				link("Adopt or revoke the key", pageURL).Detail = l.req.Language.Text(returnAdvice)
 		case "stopping":
 			l.add(warning, guide, "The API key “%s” will stop on %s, because its holder is no longer an active owner.",
 				key.Name, l.formatDate(*key.Stops)).link("Adopt or revoke the key", pageURL)
@@ -25,7 +28,7 @@ func (l *attentionList) checkKeys() error {
 	for _, link := range links.Links {
 		if link.Status == "stopped" {
 			l.add(warning, guide, "The setup link “%s” has stopped, because its creator is no longer an active owner.", l.req.Language.Text(link.Name)).
-				link("Replace or revoke the link", pageURL+"#links")
+				link("Replace or revoke the link", pageURL+"#links").Detail = l.req.Language.Text(returnAdvice)
 		}
 	}
 	return cmp.Or(keysErr, linksErr)
@@ -42,18 +45,72 @@ func (l *attentionList) checkInvitations() error {
 			if user.Invitation.Stopped {
 				l.add(warning, "docs/customers/when-people-change.md#ann-leaves",
 					"The invitation of %s has stopped, because its sender may no longer give this role.", user.UserName).
-					link("Review the invitation", l.req.URL("/people/"+user.ID))
+					link("Review the invitation", l.req.URL("/people/"+user.ID)).Detail = l.req.Language.Text(returnAdvice)
 			}
 		}
 	}
 	return nil
 }
 
-// addLeaversCredential asks to replace a SCIM credential that a leaver has seen. It keeps working, because directory sync is what
-// removes leavers.
-func (l *attentionList) addLeaversCredential(id, name, creator string) {
-	item := l.add(warning, "docs/customers/directory-sync.md#rotate-a-token-or-secret",
-		"The SCIM credential “%s” was created by someone who is no longer an active owner. Replace it.", name)
-	item.link("Open directory sync", l.req.URL("/directory-sync")).DismissKey = l.req.dismissKey("creator " + id + " " + creator)
-	item.Detail = l.req.Language.Text("It keeps working, and whoever has a copy can read and change all users and groups.")
+// A leftBehind is a kind of thing that keeps working after its creator has left, because the organization or the region depends on it.
+type leftBehind struct {
+	guide                ui.Guide
+	text, detail, action string
+}
+
+const checkReceiverAdvice = "It keeps working. Check where it sends data, and rotate its secret."
+
+var (
+	leftSCIMCredential = leftBehind{
+		"docs/customers/directory-sync.md#rotate-a-token-or-secret",
+		"The SCIM credential “%s” comes from a former owner or a revoked key. Replace it.",
+		"It keeps working, and whoever has a copy can read and change all users and groups.", "Open directory sync",
+	}
+	leftMachineClient = leftBehind{
+		"docs/customers/when-people-change.md#ann-leaves", "The machine client “%s” comes from a former owner or a revoked key. Replace it.",
+		"It keeps working for whoever has its secret.", "View the machine clients",
+	}
+	leftWebhook = leftBehind{
+		"docs/customers/when-people-change.md#ann-leaves", "The webhook “%s” comes from a former owner or a revoked key.",
+		checkReceiverAdvice, "View the webhook",
+	}
+	leftLogStream = leftBehind{
+		"docs/customers/when-people-change.md#ann-leaves", "The log stream “%s” comes from a former owner or a revoked key.",
+		checkReceiverAdvice, "View the log stream",
+	}
+	leftApplication = leftBehind{"", "The application “%s” comes from a revoked key.", checkReceiverAdvice, "View the application"}
+	leftAPI         = leftBehind{"", "The API “%s” comes from a revoked key. Rotate its secret.", "It keeps working for whoever has its secret.", "View the API"}
+)
+
+// addLeftBehind asks to replace something that a leaver has set up. A dismissal lasts while the occurrence stays the same.
+func (l *attentionList) addLeftBehind(kind leftBehind, name, path, occurrence string) {
+	item := l.add(warning, kind.guide, kind.text, name).link(kind.action, l.req.URL(path))
+	item.Detail, item.DismissKey = l.req.Language.Text(kind.detail), l.req.dismissKey("creator "+occurrence)
+}
+
+func (l *attentionList) checkMachineClients() error {
+	clients, err := runOp(l.req, api.Do.ListMachineClients, api.None{})
+	for _, client := range clients.Clients {
+		if client.CreatorLeft {
+			l.addLeftBehind(leftMachineClient, client.Name, "/keys#machine-clients", client.ID)
+		}
+	}
+	return err
+}
+
+// checkRegistrations adds the applications and APIs that a revoked key has set up.
+func (l *attentionList) checkRegistrations() error {
+	applications, applicationsErr := runOpIfAllowed(l.req, api.Do.ListApplications, api.None{})
+	for _, a := range applications.Applications {
+		if a.CreatorLeft {
+			l.addLeftBehind(leftApplication, a.Name, "/applications/"+a.ID, a.ID+a.Modified.String())
+		}
+	}
+	apis, apisErr := runOpIfAllowed(l.req, api.Do.ListAPIs, api.None{})
+	for _, a := range apis.APIs {
+		if a.CreatorLeft {
+			l.addLeftBehind(leftAPI, a.Name, "/apis/"+a.ID, a.ID+a.Modified.String())
+		}
+	}
+	return cmp.Or(applicationsErr, apisErr)
 }

@@ -38,10 +38,6 @@ var regionKeyPages = []Page{
 	},
 }
 
-var revokeKeyPrompt = confirmPrompt{
-	Title: "Revoke the key “%s”?", Text: "Any client that uses this key will lose access immediately.", Button: "Revoke",
-}
-
 // revokeKeyData is the data for the revoke-key template.
 type revokeKeyData struct {
 	api.KeyDescendants
@@ -49,25 +45,19 @@ type revokeKeyData struct {
 	RegionWide bool // true for a region-wide API key, which may have been used to create keys in any organization
 }
 
-// newRevokeKeyConfirmation returns an action that revokes an API key after confirmation. If the key was used to create other
-// keys or links, the confirmation lists them, and they are revoked too unless the user declines.
+// newRevokeKeyConfirmation returns an action that revokes an API key after confirmation. What the key has created ends too,
+// unless the user declines.
 func newRevokeKeyConfirmation(
 	list api.Operation[api.None, api.KeyDescendants], revoke api.Operation[api.KeyRevocation, api.None],
 ) Action {
 	return func(req *Request) (Result, error) {
 		id, cascade := req.Form.Get("id"), req.Form.Has("cascade")
 		if req.Form.Has("sure") {
-			_, err := runOp(req, revoke, api.KeyRevocation{Cascade: cascade}, id)
-			if cascade {
-				return Result{Text: "The key was revoked, along with all keys and links that it created."}, err
-			}
+			_, err := runOp(req, revoke, api.KeyRevocation{Cascade: &cascade}, id)
 			return Result{Text: "The key was revoked."}, err
 		}
 		created, err := runOp(req, list, api.None{}, id)
-		if err != nil || len(created.Descendants) == 0 {
-			return req.askToConfirm(revokeKeyPrompt), err
-		}
-		return Result{File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""}}, nil
+		return Result{File: "revoke-key", Data: revokeKeyData{created, id, req.Form.Get("name"), req.Organization.ID == ""}}, err
 	}
 }
 

@@ -84,7 +84,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 		{api.Do.ListWebhooks.Spec, func() error { return l.checkWebhooks(api.Do.ListWebhooks) }},
 		{api.Do.GetMove.Spec, l.checkMove}, {api.Do.ListConnectionRequests.Spec, l.checkConnectionRequests},
 		{api.Do.GetReplacement.Spec, l.checkReplacement}, {api.Do.ListOrganizationKeys.Spec, l.checkKeys}, {api.Do.ListUsers.Spec, l.checkInvitations},
-		{api.Do.ListBreakGlassAccounts.Spec, l.checkBreakGlassMarks},
+		{api.Do.ListBreakGlassAccounts.Spec, l.checkBreakGlassMarks}, {api.Do.ListMachineClients.Spec, l.checkMachineClients},
 		{api.Do.ListChangedGroups.Spec, l.checkChangedGroups}, {api.Do.ListGroupMoves.Spec, l.checkGroupMoves},
 	} {
 		if check.requires.Allows(req.Caller) {
@@ -358,7 +358,7 @@ func (l *attentionList) checkSCIMTokens() error {
 	tokens, err := runOp(l.req, api.Do.ListScimTokens, api.None{})
 	for _, token := range tokens.Tokens {
 		if token.CreatorLeft {
-			l.addLeaversCredential(token.ID, token.Name, token.Creator)
+			l.addLeftBehind(leftSCIMCredential, token.Name, "/directory-sync", token.ID+" "+token.Creator)
 		}
 		if token.Kind == "bearer" && token.LastUsed != nil && expiresSoon(token.Expires) {
 			l.add(warning, "docs/customers/directory-sync.md#rotate-a-token-or-secret",
@@ -378,7 +378,7 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	clients, err := runOp(l.req, api.Do.ListScimClients, api.None{})
 	for _, client := range clients.Clients {
 		if client.CreatorLeft {
-			l.addLeaversCredential(client.ID, client.Name, client.Creator)
+			l.addLeftBehind(leftSCIMCredential, client.Name, "/directory-sync", client.ID+" "+client.Creator)
 		}
 		isRejected := func(c api.RejectedCredential) bool { return c.ID == client.ID }
 		switch advice, pageURL := adviseOnSecrets(client), l.req.URL(scimClientsPath); {
@@ -394,16 +394,21 @@ func (l *attentionList) checkSCIMSecrets(organization *api.Organization, health 
 	return err
 }
 
-// checkWebhooks adds the failing webhooks and log streams of an organization or of the region.
+// checkWebhooks adds the webhooks and log streams of an organization or of the region that fail, or that a leaver has set up.
 func (l *attentionList) checkWebhooks(list api.Operation[api.None, api.Webhooks]) error {
 	webhooks, err := runOpIfAllowed(l.req, list, api.None{})
 	for _, webhook := range webhooks.Webhooks {
 		isFailing := webhook.FailingSince != nil && (!webhook.Paused || webhook.GoneSince != nil)
+		kind := leftWebhook
 		if webhook.Format != "" {
+			kind = leftLogStream
 			l.checkLogStream(&webhook, isFailing)
 		} else if isFailing {
 			l.add(warning, "docs/customers/webhooks.md#when-a-webhook-fails", "A webhook is failing.").
 				link("View the webhook", l.req.URL("/webhooks/"+webhook.ID)).Detail = webhook.Name
+		}
+		if webhook.CreatorLeft {
+			l.addLeftBehind(kind, webhook.Name, "/webhooks/"+webhook.ID, webhook.ID+webhook.Modified.String())
 		}
 	}
 	return err

@@ -19,7 +19,8 @@ func findRegionProblems(req *Request, data *regionData, failing api.FailingOrgan
 	if data.Backup != nil {
 		l.checkBackups(&data.Backup.LastBackup)
 	}
-	err := cmp.Or(l.checkWebhooks(api.Do.Region.ListWebhooks), l.checkPlansAllowSignIn(), l.checkLegacyKeys(), l.checkExpiringCertificates())
+	err := cmp.Or(l.checkWebhooks(api.Do.Region.ListWebhooks), l.checkPlansAllowSignIn(), l.checkLegacyKeys(), l.checkExpiringCertificates(),
+		l.checkRegistrations())
 	if err != nil {
 		return nil, err
 	}

@@ -51,7 +51,7 @@ var actorKinds = map[string]string{
 	directory.ActorSetupLink: "The holder of a setup link", directory.ActorBreakGlass: "A break-glass account",
 	directory.ActorConnection: "Your identity provider", directory.ActorApplication: "An application", "": "An unknown caller",
 	"jobs": systemActor, "region": systemActor, "cluster": systemActor, "oidc": systemActor, "scim": systemActor,
-	"domain recheck": systemActor,
+	"domain recheck": systemActor, directory.ActorFormerRoot: "A former root user",
 }
 
 func (req *Request) describeActor(actor actorView) sentencePart {

@@ -5,6 +5,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -16,12 +17,15 @@ var apiRule = putRule{
 func putAPI(tx *txn, p *command.PutAPI) (command.Result, *directory.Error) {
 	next := &directory.API{
 		ID: p.ID, Identifier: p.Identifier, APIFields: p.APIFields, SecretHash: p.SecretHash, PreviousHash: p.PreviousHash,
-		Created: tx.now, Modified: tx.now, Version: tx.seq,
+		Author: tx.author(levels.V0_44), Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
 	old, exists := tx.state.API(p.ID)
 	var version uint64
 	if exists {
 		next.Identifier, next.Created, version = old.Identifier, old.Created, old.Version
+		if old.SecretHash == next.SecretHash {
+			next.Author = old.Author
+		}
 	}
 	if refusal := apiRule.check(string(p.ID), p.ExpectVersion, exists, version, state.APIs.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal

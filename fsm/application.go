@@ -36,6 +36,7 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 		return command.Result{}, refusal
 	}
 	next.Created = base.Created
+	next.Authors = tx.nextAuthors(base.Authors, !exists || !base.HasSameReceivers(next), !exists || base.SecretHash != next.SecretHash)
 	state.Applications.Put(tx.state, next)
 	// Before v0.43, any change also ends the expired grants that the sweep has not reached yet.
 	if !base.HasSameAgentRules(next) || tx.state.Level() < levels.V0_43 {

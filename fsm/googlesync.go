@@ -39,6 +39,7 @@ func connectGoogle(tx *txn, o *state.Organization, c *command.ConnectGoogle) (co
 			tx.state.ExcludeFromGoogleSync(o, deleted.User)
 		}
 	}
+	tx.spendSetupLinks(o, func(*directory.Key) bool { return true })
 	tx.audit("google.connected", "", c.Customer)
 	return result, nil
 }

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -12,12 +11,18 @@ import (
 
 // This file records who answers for keys and invitations. Package state derives from that whether they work.
 
-// person returns the person behind the command's actor, for a field that exists from v0.43 on.
-func (tx *txn) person() string {
-	if tx.state.Level() < levels.V0_43 {
-		return ""
+// awaitSignIn keeps what a returning user holds stopped if the identity provider has brought them back.
+func (tx *txn) awaitSignIn(o *state.Organization, user directory.ResourceID) {
+	if tx.isFromProvider() && tx.state.Level() >= levels.V0_44 {
+		o.AwaitSignIn(user)
 	}
-	return strings.Clone(tx.state.PersonBehind(tx.organizationID, tx.actor))
+}
+
+// disownRootUser stops what the root user holds for good.
+func (tx *txn) disownRootUser(o *state.Organization) {
+	if tx.state.Level() >= levels.V0_44 {
+		tx.state.DisownRootUser(o)
+	}
 }
 
 // isLeaversKey reports whether the command's actor is a key whose holder is not an active owner.
@@ -120,21 +125,21 @@ func (tx *txn) adoptInvitation(o *state.Organization, user directory.ResourceID)
 		return false
 	}
 	next := *invitation
-	next.Actor, next.Sender = tx.actor, tx.person()
+	next.Actor, next.Sender = tx.actor, tx.author(levels.V0_43)
 	state.Invitations.Put(o, &next)
 	return next != *invitation
 }
 
-// disownInvitations stops the invitations as owner or administrator that one of the organization's keys has sent.
+// disownInvitations is what v0.43 does instead of revokeAuthors. It stops the invitations that one of the organization's keys has sent.
 func (tx *txn) disownInvitations(key *directory.Key) {
 	o, ok := tx.state.Organization(key.Organization)
-	if !ok || tx.state.Level() < levels.V0_43 {
+	if !ok || tx.state.Level() != levels.V0_43 {
 		return
 	}
 	for _, invitation := range slices.Collect(o.PendingInvitations()) {
 		if invitation.Actor == directory.ActorKeyPrefix+string(key.ID) {
 			next := *invitation
-			next.Sender = next.Actor
+			next.Sender.Creator = next.Actor
 			writable, _ := tx.writableOrganization()
 			state.Invitations.Put(writable, &next)
 		}
@@ -145,7 +150,7 @@ func (tx *txn) disownInvitations(key *directory.Key) {
 func (tx *txn) recordInvitationSenders(o *state.Organization) {
 	for _, invitation := range slices.Collect(o.PendingInvitations()) {
 		user := o.UserIncludingDeleted(invitation.User)
-		if user == nil || invitation.Sender != "" {
+		if user == nil || invitation.Sender != (directory.Author{}) {
 			continue
 		}
 		next, role := *invitation, o.DeriveAccess(user, tx.now).Role
@@ -154,7 +159,7 @@ func (tx *txn) recordInvitationSenders(o *state.Organization) {
 				next.Actor = grant.Actor
 			}
 		}
-		next.Sender = tx.state.PersonBehind(o.Record().ID, next.Actor)
+		next.Sender.Creator = tx.state.PersonBehind(o.Record().ID, next.Actor)
 		writable, _ := tx.state.WritableOrganization(o.Record().ID)
 		state.Invitations.Put(writable, &next)
 	}

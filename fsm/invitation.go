@@ -145,7 +145,7 @@ func (tx *txn) createInvitation(o *state.Organization, user *directory.User, p *
 		Sent:         tx.now,
 		Expires:      p.Expires,
 		Actor:        tx.actor,
-		Sender:       tx.person(),
+		Sender:       tx.author(levels.V0_43),
 		ReturnURL:    strings.Clone(p.ReturnURL),
 		NoEmail:      p.NoEmail,
 	})

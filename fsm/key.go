@@ -89,6 +89,11 @@ func recordLinkOpened(tx *txn, k *command.OpenKey) (command.Result, *directory.E
 
 func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error) {
 	key, ok := tx.state.Key(tx.organizationID, k.ID)
+	endsWork := !k.KeepWork && tx.state.Level() >= levels.V0_44
+	if !ok && endsWork && tx.revokeAuthors(k.ID) {
+		tx.audit("key.deleted", string(k.ID), "")
+		return tx.resultForChange(tx.now), nil
+	}
 	if !ok {
 		return command.Result{}, directory.Errorf(directory.KindNotFound, "", "key %q not found", k.ID)
 	}
@@ -99,6 +104,9 @@ func deleteKey(tx *txn, k *command.DeleteKey) (command.Result, *directory.Error)
 		}
 	}
 	tx.removeKey(key)
+	if endsWork {
+		tx.revokeAuthors(k.ID)
+	}
 	return tx.resultForChange(key.Created), nil
 }
 

@@ -44,6 +44,7 @@ func restoreUser(tx *txn, o *state.Organization, u *command.RestoreUser) (comman
 	user.Modified, user.Version = tx.now, tx.seq
 	state.DeletedUsers.Delete(o, deleted)
 	tx.restrict(o, nil, &user)
+	tx.awaitSignIn(o, user.ID)
 	o.PutUser(nil, &user)
 	for _, number := range deleted.Groups {
 		if group, ok := o.GroupByNumber(number); ok && o.CanRejoin(group, user.Number) {

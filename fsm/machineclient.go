@@ -1,8 +1,11 @@
 package fsm
 
 import (
+	"cmp"
+
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -25,7 +28,7 @@ func createMachineClient(tx *txn, o *state.Organization, c *command.CreateMachin
 	}
 	client := &directory.MachineClient{
 		ID: c.ID, Organization: tx.organizationID, MachineClientFields: c.MachineClientFields,
-		Actor: tx.actor, Created: tx.now, Version: tx.seq,
+		Actor: tx.actor, Author: cmp.Or(c.Author, tx.author(levels.V0_44)), Created: tx.now, Version: tx.seq,
 	}
 	state.MachineClients.Put(o, client)
 	tx.audit("machine_client.created", string(c.ID), c.Name, auditDiff(tx, nil, client, machineClientAuditValues)...)

@@ -65,6 +65,9 @@ func updateOrganization(tx *txn, o *state.Organization, u *command.UpdateOrganiz
 	if len(changed) == 0 {
 		return command.Result{Version: old.Version, Created: old.Created, Modified: old.Modified}, nil
 	}
+	if next.RootEmail != old.RootEmail {
+		tx.disownRootUser(o)
+	}
 	dropDomainClaims(o, old.Domains, next.Domains)
 	writeOrganization(tx, old, next)
 	event := "organization.changed"

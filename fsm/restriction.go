@@ -31,6 +31,9 @@ func (tx *txn) restrict(o *state.Organization, old, next *directory.User) {
 		restrictions |= directory.Unconfirmed
 	}
 	next.SetStatus(next.IsActiveAtSource(), restrictions)
+	if old != nil && (!old.Active && next.Active || !old.IsActiveAtSource() && next.IsActiveAtSource()) {
+		tx.awaitSignIn(o, next.ID)
+	}
 	tx.updateBreakGlassMarks(o, old, next)
 	recordQuestionForFeed(o, old, next, directory.HoldSettled)
 	if tx.isFromProvider() && (old == nil || !old.Active) { // Undoing an owner's restore would not stop the twins again.
@@ -87,6 +90,9 @@ func (tx *txn) setRestrictions(
 	next.SetStatus(old.IsActiveAtSource(), restrictions)
 	next.Modified, next.Version = tx.now, tx.seq
 	o.PutUser(old, &next)
+	if !old.Active && next.Active {
+		tx.awaitSignIn(o, next.ID)
+	}
 	tx.updateBreakGlassMarks(o, old, &next)
 	recordQuestionForFeed(o, old, &next, outcome)
 	if !next.Active {

@@ -70,7 +70,7 @@ func (tx *txn) checkRootEmailNotReused(o *state.Organization, old, next *directo
 }
 
 // revertRootEmail reverts the change with the given seq, restoring the root user's previous email address. It also
-// deletes the root user's credentials, because whoever made the change may have added passkeys first.
+// deletes the root user's credentials and stops its keys, because whoever made the change may have added some.
 //
 // It sends no enrollment link, because access to the mailbox alone must not unlock the account. The link must come from
 // someone who can confirm the account holder's identity.
@@ -85,6 +85,7 @@ func revertRootEmail(tx *txn, o *state.Organization, seq uint64) (command.Result
 	// End the sessions even if reverting does not change the email address.
 	endLocalSessions(tx, o, &directory.Credentials{Email: old.RootEmail})
 	clearCredentials(tx, o, old.RootEmail, moves[i].From)
+	tx.disownRootUser(o)
 	setRootEmail(tx, old, moves[i].From, moves[:i])
 	tx.audit("root.taken_back", moves[i].From, "")
 	tx.enqueueMessage(directory.Message{

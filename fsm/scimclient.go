@@ -27,12 +27,13 @@ func createSCIMClient(tx *txn, o *state.Organization, s *command.CreateSCIMClien
 	}
 	client := &directory.SCIMClient{
 		ID: s.ID, Organization: tx.organizationID, Name: s.Name, SecretHash: s.SecretHash, RedirectURIs: s.RedirectURIs,
-		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq, Creator: cmp.Or(s.Creator, tx.person()),
+		SecretExpires: s.SecretExpires, Previous: s.Previous, Created: tx.now, Version: tx.seq,
+		Author: cmp.Or(s.Author, tx.author(levels.V0_43)),
 	}
 	for _, secret := range client.Secrets() {
 		o.ForgetRetiredCredential(secret.Hash)
 	}
-	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
+	tx.noteNewCredential(o)
 	state.SCIMClients.Put(o, client)
 	tx.auditSCIMClient("client.created", client)
 	return tx.resultForChange(tx.now), nil
@@ -76,7 +77,7 @@ func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecre
 			"a secret rotation is already in progress; finish it, or set replace_newest if the new secret is lost")
 	}
 	next := client.WithSecret(s.Secret, tx.now)
-	next.Version, next.Creator = tx.seq, tx.person()
+	next.Version, next.Author = tx.seq, tx.author(levels.V0_43)
 	for _, secret := range client.Secrets() {
 		switch {
 		case !secret.IsValid(tx.now):
@@ -85,7 +86,7 @@ func rotateSCIMSecret(tx *txn, o *state.Organization, s *command.RotateSCIMSecre
 			tx.state.RetireSCIMSecret(o, client, secret.Hash, directory.CredentialReplaced)
 		}
 	}
-	tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
+	tx.noteNewCredential(o)
 	state.SCIMClients.Put(o, next)
 	tx.auditSCIMClient("client.secret_created", client)
 	return tx.resultForChange(client.Created), nil

@@ -100,6 +100,7 @@ func returnUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (command
 	}
 	tx.applyBlocksOfOthers(o, next)
 	tx.restrict(o, deactivated, next)
+	tx.awaitSignIn(o, next.ID)
 	o.PutUser(deactivated, next)
 	tx.releaseFormerNames(o, former)
 	o.ReissueSCIMID(next.ID, u.ReturnAs)

@@ -147,6 +147,7 @@ func (tx *txn) createSession(
 	state.Sessions.Put(o, &session)
 	tx.state.DropInvitation(o, user.ID)
 	o.EndAbsence(user.ID)
+	o.EndReturn(user.ID)
 	return &session
 }
 

@@ -15,7 +15,7 @@ import (
 const maxIP = 64
 
 func createToken(tx *txn, o *state.Organization, cmd *command.CreateToken) (command.Result, *directory.Error) {
-	if refusal := checkNoGoogleSync(o); refusal != nil {
+	if refusal := cmp.Or(checkNoGoogleSync(o), tx.checkSetupLinkUnspent(o)); refusal != nil {
 		return command.Result{}, refusal
 	}
 	if refusal := validateTokenSet(cmd.Tokens); refusal != nil {
@@ -109,14 +109,14 @@ func addToken(tx *txn, o *state.Organization, t *command.NewToken) {
 		tx.state.RetireToken(o, existing[i], directory.CredentialReplaced)
 	}
 	o.ForgetRetiredCredential(t.Hash)
-	creator := ""
+	var author directory.Author
 	if t.Kind == directory.TokenBearer {
-		tx.state.PutSyncContact(o, o.SyncContact().WithNewCredential(tx.now))
-		creator = cmp.Or(t.Creator, tx.person())
+		tx.noteNewCredential(o)
+		author = cmp.Or(t.Author, tx.author(levels.V0_43))
 	}
 	state.Tokens.Put(o, &directory.Token{
 		ID: t.ID, Organization: tx.organizationID, Hash: t.Hash, Kind: t.Kind, Client: t.Client, Name: t.Name, Hint: t.Hint,
-		Created: tx.now, Creator: creator, Expires: t.Expires,
+		Created: tx.now, Author: author, Expires: t.Expires,
 	})
 }
 

@@ -1,11 +1,11 @@
 package recovery
 
 import (
-	"slices"
 	"strings"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -24,7 +24,7 @@ func (p *planner) restoreCredentials() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
 				ID: old.ID, Name: old.Name, RedirectURIs: old.RedirectURIs,
-				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous, Creator: old.Creator,
+				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous, Author: old.Author,
 			}
 			s := newClientStep(changeRestore, old, create).requireOptIn(reasonClientSecrets)
 			s.remark = reasonClientSecrets
@@ -33,14 +33,14 @@ func (p *planner) restoreCredentials() {
 	}
 	for old := range p.then.MachineClients() {
 		if _, exists := p.now.MachineClient(old.ID); !exists {
-			create := &command.CreateMachineClient{ID: old.ID, MachineClientFields: old.MachineClientFields}
+			create := &command.CreateMachineClient{ID: old.ID, MachineClientFields: old.MachineClientFields, Author: old.Author}
 			p.applyStep(newStep(changeRestore, old.ID, old.Name, create).requireOptIn(reasonRevoked))
 		}
 	}
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
 		if _, exists := p.now.Token(old.ID); !exists && !old.Expired(at) {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
-				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Creator: old.Creator,
+				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Author: old.Author,
 			}}}
 			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reasonRevoked))
 		}
@@ -55,9 +55,12 @@ func (p *planner) restoreCredentials() {
 // restoreKey never undoes an adoption that the audit log shows. The key's program has the new secret, and only the former holder would
 // gain from the old one.
 func (p *planner) restoreKey(old *directory.Key) {
-	s := newStep(changeRestore, old.ID, old.Name, &command.CreateKey{
-		ID: old.ID, Hash: old.Hash, KeyFields: p.then.region.KeyFieldsForRestore(old),
-	})
+	fields := p.then.region.KeyFieldsForRestore(old)
+	if holder, ok := p.then.UserByActor(fields.Creators[0]); ok && holder.Source == directory.SourceRoot &&
+		p.then.Record().RootEmail != p.now.Record().RootEmail && p.now.region.Level() >= levels.V0_44 {
+		fields.Creators[0] = directory.ActorFormerRoot // The account may have passed to another person.
+	}
+	s := newStep(changeRestore, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: fields})
 	switch {
 	case p.wasAdoptedSinceBackup(old):
 		s.payload, s.Reason = nil, reasonKeyAdopted
@@ -117,11 +120,10 @@ func (p *planner) newTokenStep(change string, token *directory.Token, payload co
 	})
 }
 
-// findKeysWithRevokedCreator returns the API keys and setup links that were created, directly or indirectly, by a
-// region API key that was revoked after the organization was deleted. A cascading revocation could not reach these
-// keys, because their organization no longer existed. If the region's audit log does not go back to the deletion, every
+// findRevokedCreators returns a test for the region's API keys and links that were revoked after an organization was deleted. The
+// revocation could not reach what they had created in it. If the region's audit log does not go back to the deletion, every
 // creator that no longer exists counts as revoked.
-func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, now *state.View) (keys []*directory.Key) {
+func findRevokedCreators(fork *state.State, id directory.OrganizationID, now *state.View) func(actor string) bool {
 	deleted := now.Tombstone(id).Deleted
 	revoked, complete := make(map[string]bool), false
 	for row := range now.RegionAuditRows() {
@@ -130,17 +132,11 @@ func findKeysWithRevokedCreator(fork *state.State, id directory.OrganizationID, 
 		}
 		complete = complete || row.Chain() == directory.ChainOther && row.At <= deleted
 	}
-	isRevoked := func(creator string) bool {
+	return func(creator string) bool {
 		name, isKey := strings.CutPrefix(creator, directory.ActorKeyPrefix)
 		_, inRegion := now.Key("", directory.KeyID(name))
 		_, inDraft := fork.Key(id, directory.KeyID(name))
 		mayBeRevoked := !complete && !inRegion && !inDraft
 		return isKey && (revoked[name] || mayBeRevoked)
 	}
-	for key := range fork.KeysOf(id) {
-		if slices.ContainsFunc(fork.CreatorsOf(key), isRevoked) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
 }

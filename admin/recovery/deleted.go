@@ -112,12 +112,16 @@ func (r *recovery) recreateOrganization(
 	id := o.Record().ID
 	lost := dropConflictingResources(fork, o, now)
 	missing := dropMissingRolesAndPlan(fork, o, now)
-	orphans := findKeysWithRevokedCreator(fork, id, now)
+	isRevoked := findRevokedCreators(fork, id, now)
+	orphans := slices.DeleteFunc(slices.Collect(fork.KeysOf(id)), func(key *directory.Key) bool {
+		return !slices.ContainsFunc(fork.CreatorsOf(key), isRevoked)
+	})
 	for _, key := range orphans {
 		if !slices.Contains(r.ExtraIDs, string(key.ID)) {
 			state.Keys.Delete(fork, key)
 		}
 	}
+	fork.RevokeAuthors(id, isRevoked)
 	for _, webhook := range slices.Collect(fork.WebhooksOf(id)) {
 		next := *webhook
 		next.WebhookProgress = events.MakeStale(webhook.WebhookProgress)

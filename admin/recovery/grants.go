@@ -95,7 +95,7 @@ func (p *planner) putGrant(change string, user *directory.User, grant *directory
 // hasSender reports whether somebody answers for a user's pending invitation. That is never so below the level of v0.43.
 func (p *planner) hasSender(user *directory.User) bool {
 	invitation, pending := p.now.Invitation(user.ID)
-	return pending && invitation.Sender != ""
+	return pending && invitation.Sender != directory.Author{}
 }
 
 func toCommandGrant(user *directory.User, g *directory.Grant) command.Grant {

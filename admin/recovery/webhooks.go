@@ -20,7 +20,7 @@ func (p *planner) restoreWebhooks() {
 		}
 		put := toPutWebhook(old)
 		put.SetCursor, put.From = true, p.staleCursor(old)
-		put.NewHeaderValue, put.NewClientSecret = old.HeaderValue, old.ClientSecret
+		put.NewHeaderValue, put.NewClientSecret, put.Authors = old.HeaderValue, old.ClientSecret, old.Authors
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
 		if !p.wasOnlyDeleted(old) {

@@ -37,7 +37,7 @@ func findDelivery(w *directory.Webhook, id string) (*directory.Delivery, error) 
 // GetDelivery returns the details of the delivery call.ChildID. They have nothing that the webhook would not receive, and nothing that
 // the caller could not read in the feed. It fails with KindNotFound if the webhook no longer has the delivery.
 func (s *Service) GetDelivery(ctx context.Context, call api.Call) (details DeliveryDetails, err error) {
-	w, err := s.find(ctx, call)
+	_, w, err := s.find(ctx, call)
 	if err != nil {
 		return details, err
 	}

@@ -66,7 +66,7 @@ func toAPIFields(w *directory.Webhook) api.WebhookFields {
 	}
 }
 
-func toAPIWebhook(w *directory.Webhook, now directory.Time) api.Webhook {
+func toAPIWebhook(view *state.View, w *directory.Webhook, now directory.Time) api.Webhook {
 	out := api.Webhook{
 		ID:                   string(w.ID),
 		WebhookFields:        toAPIFields(w),
@@ -77,6 +77,7 @@ func toAPIWebhook(w *directory.Webhook, now directory.Time) api.Webhook {
 		FailingSince:         w.Failing.UTCOrNil(),
 		GoneSince:            w.Gone.UTCOrNil(),
 		ResumeAt:             w.Resume.UTCOrNil(),
+		CreatorLeft:          view.HasCreatorLeft(w.Organization, w.Authors, now),
 		Created:              w.Created.UTC(),
 		Modified:             w.Modified.UTC(),
 	}
@@ -117,17 +118,17 @@ func (s *Service) List(ctx context.Context, call api.Call, _ api.None) (api.Webh
 	}
 	webhooks := view.WebhooksOf(directory.OrganizationID(call.Organization))
 	return api.Webhooks{Webhooks: collections.Map(slices.Collect(webhooks), func(w *directory.Webhook) api.Webhook {
-		return redactURLs(call, toAPIWebhook(w, s.timestamp()))
+		return redactURLs(call, toAPIWebhook(view, w, s.timestamp()))
 	})}, nil
 }
 
 // Get returns a webhook, or a KindNotFound error if it does not exist.
 func (s *Service) Get(ctx context.Context, call api.Call, _ api.None) (api.Webhook, error) {
-	w, err := s.find(ctx, call)
+	view, w, err := s.find(ctx, call)
 	if err != nil {
 		return api.Webhook{}, err
 	}
-	out := toAPIWebhook(w, s.timestamp())
+	out := toAPIWebhook(view, w, s.timestamp())
 	blocker, err := s.findBlocker(ctx, w)
 	if blocker != nil {
 		out.BlockedBy = &blocker.BlockingEvent
@@ -166,16 +167,16 @@ func redactURL(address string) string {
 	return u.Scheme + "://" + u.Host + "/…"
 }
 
-func (s *Service) find(ctx context.Context, call api.Call) (*directory.Webhook, error) {
+func (s *Service) find(ctx context.Context, call api.Call) (*state.View, *directory.Webhook, error) {
 	view, err := s.Viewer.View(ctx, state.Confirmed())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	w, ok := view.Webhook(directory.OrganizationID(call.Organization), directory.WebhookID(call.ID))
 	if !ok {
-		return nil, ledger.NotFoundError("webhook", call.ID)
+		return nil, nil, ledger.NotFoundError("webhook", call.ID)
 	}
-	return w, nil
+	return view, w, nil
 }
 
 // Create creates a webhook, which receives only future events. It fails with KindInvalid if a field is invalid,
@@ -268,7 +269,7 @@ func (s *Service) put(ctx context.Context, call api.Call, w *directory.Webhook, 
 // conflict.
 func (s *Service) modify(ctx context.Context, call api.Call, change func(*directory.Webhook) (replay, error)) (api.Webhook, error) {
 	err := ledger.RetryIfStale(func() error {
-		current, err := s.find(ctx, call)
+		_, current, err := s.find(ctx, call)
 		if err != nil {
 			return err
 		}
@@ -337,7 +338,7 @@ const typeTest = "webhook.test"
 // SendTestEvent sends a test event and returns the result of the attempt. It fails with KindNotFound if the webhook does not
 // exist.
 func (s *Service) SendTestEvent(ctx context.Context, call api.Call, _ api.None) (api.Delivery, error) {
-	w, err := s.find(ctx, call)
+	_, w, err := s.find(ctx, call)
 	if err != nil {
 		return api.Delivery{}, err
 	}

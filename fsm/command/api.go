@@ -2,6 +2,7 @@ package command
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/wire"
 )
@@ -23,7 +24,7 @@ func (p *PutAPI) fields(f wire.Fields) {
 	wire.Text(f, &p.Identifier)
 	f.Fixed(p.SecretHash[:])
 	f.Fixed(p.PreviousHash[:])
-	record.APIFields(f, &p.APIFields)
+	record.APIFields(f, &p.APIFields, new(directory.Author))
 }
 
 // DeleteAPI deletes an API. Its machine clients remain, but cannot get tokens.
@@ -36,12 +37,14 @@ func (d *DeleteAPI) fields(f wire.Fields) { wire.Text(f, &d.ID) }
 type CreateMachineClient struct {
 	ID directory.MachineClientID
 	directory.MachineClientFields
+	Author directory.Author // set only to restore a client
 }
 
 func (*CreateMachineClient) Kind() Kind { return KindCreateMachineClient }
 func (c *CreateMachineClient) fields(f wire.Fields) {
 	wire.Text(f, &c.ID)
 	record.MachineClientFields(f, &c.MachineClientFields)
+	f.Later(levels.V0_44, func(f wire.Fields) { record.Author(f, &c.Author) })
 }
 
 // DeleteMachineClient revokes a machine client.

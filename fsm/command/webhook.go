@@ -24,7 +24,8 @@ type PutWebhook struct {
 	// NewClientSecret replaces a log stream's sealed client secret. If it is empty, the stream keeps its secret as long as the URL and
 	// the OAuth settings stay the same.
 	NewClientSecret []byte
-	Replay          WebhookReplay // zero for a change of the settings, and for a replay after a position
+	Replay          WebhookReplay     // zero for a change of the settings, and for a replay after a position
+	Authors         directory.Authors // set only to restore a deleted webhook
 }
 
 // WebhookReplay says what a PutWebhook does about a delivery.
@@ -67,6 +68,7 @@ func (p *PutWebhook) fields(f wire.Fields) {
 			wire.Text(f, &p.Replay.EventID)
 			wire.Text(f, &p.Replay.EventType)
 			wire.Uint(f, &p.Replay.Entries)
+			f.Later(levels.V0_44, func(f wire.Fields) { record.Authors(f, &p.Authors) })
 		})
 	})
 }

@@ -19,6 +19,9 @@ const (
 // ActorOperator is the holder of the operator's token.
 const ActorOperator = "operator"
 
+// ActorFormerRoot holds what the root user held until the account passed to another address. It never has access.
+const ActorFormerRoot = "former-root"
+
 // The text of an actor is one of these prefixes, followed by the ID of a key or a user.
 const (
 	ActorKeyPrefix  = ActorKey + ":"

@@ -11,6 +11,7 @@ type Application struct {
 	ApplicationFields
 	SecretHash   Hash // hash of the client secret; zero for a public client, which relies on PKCE alone
 	PreviousHash Hash // hash of the previous secret during a rotation; zero otherwise
+	Authors      Authors
 	Created      Time
 	Modified     Time
 	Version      uint64
@@ -148,4 +149,9 @@ func validateRedirectLimits(field string, uris ...string) error {
 		}
 	}
 	return nil
+}
+
+// HasSameReceivers reports whether two versions of an application send tokens and users' data to the same places.
+func (a *Application) HasSameReceivers(b *Application) bool {
+	return slices.Equal(a.RedirectURIs, b.RedirectURIs) && a.BackChannelURI == b.BackChannelURI && slices.Equal(a.ClientDocuments, b.ClientDocuments)
 }

@@ -8,11 +8,9 @@ type Invitation struct {
 	Sent         Time // when the link was last emailed
 	Expires      Time // 0 means never
 	Actor        string
-	// Sender is the person who was behind Actor, so that the invitation does not pass to the adopter of a key. If Actor is a
-	// revoked key, Sender is that key. It is empty until the upgrade to v0.43.
-	Sender    string
-	ReturnURL string // application page to open after the first sign-in; optional
-	NoEmail   bool   // the inviter sends their own email, so the region sends none unless it is asked to
+	Sender       Author // who was behind Actor
+	ReturnURL    string // application page to open after the first sign-in; optional
+	NoEmail      bool   // the inviter sends their own email, so the region sends none unless it is asked to
 }
 
 // MaxInvitationReturnURL is the maximum length of Invitation.ReturnURL.

@@ -40,7 +40,7 @@ const (
 	KeyActive KeyStatus = 0
 	// KeyStopping means that the key works until Key.GraceEnds, but creates no credentials, links or owners.
 	KeyStopping KeyStatus = 1
-	// KeyStopped means that the key is refused until its holder is an active owner again, or until it is adopted.
+	// KeyStopped means that the key is refused until its holder can act as an owner again, or until it is adopted.
 	KeyStopped KeyStatus = 2
 )
 
@@ -67,6 +67,8 @@ type Key struct {
 	// SharesName means that audit rows get the key's name. It is set for the region's keys from v0.43 on, because older names were
 	// chosen when no organization could read them.
 	SharesName bool
+	// IsSpent means that directory sync has got a credential since this setup link was created.
+	IsSpent bool
 }
 
 // KeyFields holds the fields that are set when a key is created.
@@ -88,6 +90,8 @@ type KeyFields struct {
 	// SeparateOwners means that the owners:write permission must be granted explicitly. It is false for keys created
 	// before v0.19, for which people:write implies owners:write.
 	SeparateOwners bool
+	// TeamsWithoutOwners is the same for teams:write, which implies owners:write for keys created before v0.44.
+	TeamsWithoutOwners bool
 	// SessionEnds is when the session of a named console link ends. It is 0 for all other keys.
 	SessionEnds Time
 }
@@ -95,9 +99,10 @@ type KeyFields struct {
 // IsNamedLink reports whether the key is a console link with its own actor and limits. Other console links act as the operator.
 func (k *Key) IsNamedLink() bool { return k.Kind == KeyConsoleLink && k.SessionEnds != 0 }
 
-// EffectivePermissions returns the key's permissions, including owners:write if it is implied (see SeparateOwners).
+// EffectivePermissions returns the key's permissions, including owners:write if an older release has implied it.
 func (k *Key) EffectivePermissions() []string {
-	if k.SeparateOwners || !slices.Contains(k.Rights, "people:write") || slices.Contains(k.Rights, "owners:write") {
+	has := func(permission string) bool { return slices.Contains(k.Rights, permission) }
+	if isImplied := !k.SeparateOwners && has("people:write") || !k.TeamsWithoutOwners && has("teams:write"); !isImplied || has("owners:write") {
 		return k.Rights
 	}
 	return append(slices.Clip(k.Rights), "owners:write")

@@ -12,6 +12,7 @@ type MachineClient struct {
 	Organization OrganizationID
 	MachineClientFields
 	Actor   string // actor who created the client
+	Author  Author
 	Created Time
 	Version uint64
 }

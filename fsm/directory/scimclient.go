@@ -26,12 +26,12 @@ type SCIMClient struct {
 	RedirectURIs []string // compared exactly; if empty, only the client credentials grant is available
 	Created      Time
 	Version      uint64
-	Creator      string // the person who was shown the newest secret; empty if it is older than v0.43
+	Author       // who was shown the newest secret
 
-	SecretExpires   Time       // 0 if the secret never expires
-	Reminded        Time       // time of the last reminder about the expiry of either secret
-	Previous        SCIMSecret // the secret that a rotation in progress replaces
-	PreviousCreator string     // the person who was shown that secret
+	SecretExpires  Time       // 0 if the secret never expires
+	Reminded       Time       // time of the last reminder about the expiry of either secret
+	Previous       SCIMSecret // the secret that a rotation in progress replaces
+	PreviousAuthor Author     // who was shown that secret
 
 	LastUsed Time   // the last SCIM request with one of its access tokens; it outlives them
 	Days     uint32 // see SyncContact.Days
@@ -76,7 +76,7 @@ func (scimclient *SCIMClient) WithSecret(secret SCIMSecret, now Time) *SCIMClien
 		}
 	}
 	if next.Previous == scimclient.Secret() {
-		next.PreviousCreator = scimclient.Creator
+		next.PreviousAuthor = scimclient.Author
 	}
 	return &next
 }

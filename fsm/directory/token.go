@@ -42,7 +42,7 @@ type Token struct {
 	Name         string
 	Hint         string // last four characters of the token, to help owners identify it
 	Created      Time
-	Creator      string // the person who was shown a bearer token; empty if it is older than v0.43
+	Author              // who was shown a bearer token
 	Expires      Time   // 0 means never
 	LastUsed     Time   // 0 if never used; may be out of date, because it is updated in batches
 	LastIP       string // IP address that the token was last used from

@@ -22,6 +22,7 @@ type Webhook struct {
 	// ClientSecret is a log stream's OAuth client secret, sealed for WebhookID.ClientSecretRow. It is removed when URL or OAuth changes.
 	ClientSecret seal.Sealed
 	Actor        string
+	Authors      Authors
 	Created      Time
 	Modified     Time
 	Version      uint64

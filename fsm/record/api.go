@@ -14,10 +14,11 @@ func API(f wire.Fields, a *directory.API) {
 	wire.Int(f, &a.Created)
 	wire.Int(f, &a.Modified)
 	wire.Uint(f, &a.Version)
-	APIFields(f, &a.APIFields)
+	APIFields(f, &a.APIFields, &a.Author)
 }
 
-func APIFields(f wire.Fields, a *directory.APIFields) {
+// APIFields reads or writes the last fields of a command or a record. The author is always zero in a command.
+func APIFields(f wire.Fields, a *directory.APIFields, author *directory.Author) {
 	wire.Text(f, &a.Name)
 	wire.TextList(f, &a.Scopes)
 	wire.TextList(f, &a.Applications)
@@ -28,6 +29,7 @@ func APIFields(f wire.Fields, a *directory.APIFields) {
 	f.Later(levels.V0_43, func(f wire.Fields) {
 		wire.TextList(f, &a.DefaultScopes)
 		wire.Int(f, &a.AssertionLifetime)
+		f.Later(levels.V0_44, func(f wire.Fields) { Author(f, author) })
 	})
 }
 
@@ -38,6 +40,7 @@ func MachineClient(f wire.Fields, c *directory.MachineClient) {
 	wire.Int(f, &c.Created)
 	wire.Uint(f, &c.Version)
 	MachineClientFields(f, &c.MachineClientFields)
+	f.Later(levels.V0_44, func(f wire.Fields) { Author(f, &c.Author) })
 }
 
 func MachineClientFields(f wire.Fields, c *directory.MachineClientFields) {

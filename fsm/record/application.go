@@ -33,7 +33,7 @@ func Application(f wire.Fields, a *directory.Application) {
 				wire.TextList(f, &a.Organizations)
 				f.Later(levels.V0_41, func(f wire.Fields) {
 					f.Bool(&a.BindAPIs)
-					LaterApplicationFields(f, &a.ApplicationFields)
+					LaterApplicationFields(f, &a.ApplicationFields, &a.Authors)
 				})
 			})
 		})
@@ -41,15 +41,18 @@ func Application(f wire.Fields, a *directory.Application) {
 }
 
 // LaterApplicationFields reads or writes the application fields that were added in v0.42 or later. They come last in both
-// commands and snapshots.
-func LaterApplicationFields(f wire.Fields, a *directory.ApplicationFields) {
+// commands and snapshots. The authors are always zero in a command.
+func LaterApplicationFields(f wire.Fields, a *directory.ApplicationFields, authors *directory.Authors) {
 	f.Later(levels.V0_42, func(f wire.Fields) {
 		f.Bool(&a.AgentGrants)
 		wire.Int(f, &a.AgentIdleSeconds)
 		wire.Int(f, &a.AgentLifetimeSeconds)
 		wire.TextList(f, &a.ClientDocuments)
 		f.Bool(&a.IdentityAssertions)
-		f.Later(levels.V0_43, func(f wire.Fields) { f.Bool(&a.KeepGrantsOnReuse) })
+		f.Later(levels.V0_43, func(f wire.Fields) {
+			f.Bool(&a.KeepGrantsOnReuse)
+			f.Later(levels.V0_44, func(f wire.Fields) { Authors(f, authors) })
+		})
 	})
 }
 

@@ -20,7 +20,10 @@ func Token(f wire.Fields, t *directory.Token) {
 	wire.Text(f, &t.LastIP)
 	f.Later(levels.V0_42, func(f wire.Fields) {
 		wire.Uint(f, &t.Days)
-		f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &t.Creator) })
+		f.Later(levels.V0_43, func(f wire.Fields) {
+			wire.Text(f, &t.Creator)
+			f.Later(levels.V0_44, func(f wire.Fields) { wire.Text(f, &t.Keys) })
+		})
 	})
 }
 
@@ -41,7 +44,11 @@ func SCIMClient(f wire.Fields, scimclient *directory.SCIMClient) {
 			wire.Uint(f, &scimclient.Days)
 			f.Later(levels.V0_43, func(f wire.Fields) {
 				wire.Text(f, &scimclient.Creator)
-				wire.Text(f, &scimclient.PreviousCreator)
+				wire.Text(f, &scimclient.PreviousAuthor.Creator)
+				f.Later(levels.V0_44, func(f wire.Fields) {
+					wire.Text(f, &scimclient.Keys)
+					wire.Text(f, &scimclient.PreviousAuthor.Keys)
+				})
 			})
 		})
 	})
@@ -67,6 +74,7 @@ func Key(f wire.Fields, k *directory.Key) {
 		wire.Int(f, &k.GraceEnds)
 		wire.Uint(f, &k.Announced)
 		f.Bool(&k.SharesName)
+		f.Later(levels.V0_44, func(f wire.Fields) { f.Bool(&k.IsSpent) })
 	})
 }
 
@@ -84,7 +92,10 @@ func KeyFields(f wire.Fields, k *directory.KeyFields) {
 			f.Later(levels.V0_19, func(f wire.Fields) {
 				wire.TextList(f, &k.Creators)
 				f.Bool(&k.SeparateOwners)
-				f.Later(levels.V0_43, func(f wire.Fields) { wire.Int(f, &k.SessionEnds) })
+				f.Later(levels.V0_43, func(f wire.Fields) {
+					wire.Int(f, &k.SessionEnds)
+					f.Later(levels.V0_44, func(f wire.Fields) { f.Bool(&k.TeamsWithoutOwners) })
+				})
 			})
 		})
 	})

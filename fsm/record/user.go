@@ -74,7 +74,10 @@ func Invitation(f wire.Fields, i *directory.Invitation) {
 	f.Later(levels.V0_19, func(f wire.Fields) {
 		wire.Text(f, &i.ReturnURL)
 		f.Bool(&i.NoEmail)
-		f.Later(levels.V0_43, func(f wire.Fields) { wire.Text(f, &i.Sender) })
+		f.Later(levels.V0_43, func(f wire.Fields) {
+			wire.Text(f, &i.Sender.Creator)
+			f.Later(levels.V0_44, func(f wire.Fields) { wire.Text(f, &i.Sender.Keys) })
+		})
 	})
 }
 

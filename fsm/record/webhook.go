@@ -32,6 +32,7 @@ func Webhook(f wire.Fields, w *directory.Webhook) {
 			f.Later(levels.V0_43, func(f wire.Fields) {
 				wire.Blob(f, &w.ClientSecret)
 				wire.List(f, &w.Outages, outage)
+				f.Later(levels.V0_44, func(f wire.Fields) { Authors(f, &w.Authors) })
 			})
 		})
 	})

@@ -2,12 +2,44 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
+	"domicile/fsm/record"
 )
 
-// This file decides whether what a person holds still works. The answer is derived at each use, so a reactivation brings it back.
+// This file decides whether what a person holds still works. The answer is derived at each use, so it comes back with the person.
+
+// returns holds the users whom only the identity provider has brought back. A leaver who has kept a SCIM credential can do that too.
+var returns = declareTable(table[*directory.Return]{
+	frame: frameReturn, fields: record.Return,
+	order: func(a, b *directory.Return) bool { return a.User < b.User },
+	onErase: func(t *table[*directory.Return], e *erasure) {
+		t.Delete(e.organization, &directory.Return{User: e.user.ID})
+	},
+	lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
+})
+
+// AwaitSignIn keeps what a user holds stopped until EndReturn is called.
+func (o *Organization) AwaitSignIn(user directory.ResourceID) {
+	returns.Put(o, &directory.Return{User: directory.ResourceID(strings.Clone(string(user)))})
+}
+
+// EndReturn records that a user has signed in.
+func (o *Organization) EndReturn(user directory.ResourceID) {
+	if o.awaitsSignIn(user) {
+		returns.Delete(o, &directory.Return{User: user})
+	}
+}
+
+func (o *Organization) awaitsSignIn(user directory.ResourceID) bool {
+	if returns.Count(o) == 0 {
+		return false
+	}
+	_, ok := returns.get(o, &directory.Return{User: user})
+	return ok
+}
 
 // ConsoleRole returns the role with which a user may act in the console, or "" if the user may not.
 func (o *Organization) ConsoleRole(user *directory.User, now directory.Time) directory.RoleID {
@@ -18,13 +50,13 @@ func (o *Organization) ConsoleRole(user *directory.User, now directory.Time) dir
 	return o.DeriveAccess(user, now).Role
 }
 
-// HasLostRole reports whether an actor is a user who cannot act with the given role or a higher one.
+// HasLostRole reports whether an actor is a person who cannot answer for the given role or a higher one.
 func (o *Organization) HasLostRole(actor string, role directory.RoleID, now directory.Time) bool {
 	if directory.ParseActor(actor).Kind != directory.ActorUser {
-		return false
+		return actor == directory.ActorFormerRoot
 	}
 	user, ok := o.UserByActor(actor)
-	return !ok || o.ConsoleRole(user, now).Rank() < role.Rank()
+	return !ok || o.awaitsSignIn(user.ID) || o.ConsoleRole(user, now).Rank() < role.Rank()
 }
 
 // HolderOf returns the user or the operator who answers for a key: whoever adopted it, or else the first of its creators.
@@ -74,12 +106,12 @@ func (o *Organization) CanAcceptInvitation(user *directory.User, now directory.T
 // IsInvitationStopped reports whether a user has a pending invitation as owner or administrator that its sender could not send now.
 func (o *Organization) IsInvitationStopped(user *directory.User, now directory.Time) bool {
 	invitation, pending := o.Invitation(user.ID)
-	if !pending || invitation.Sender == "" {
+	if !pending || invitation.Sender.Creator == "" {
 		return false
 	}
 	active := *user // An inactive user has no role, but SCIM would still inherit that of the invitation.
 	active.SetStatus(true, 0)
 	role := o.DeriveAccess(&active, now).Role
 	return role.Rank() >= directory.RoleAdministrator.Rank() &&
-		(directory.ParseActor(invitation.Sender).Kind == directory.ActorKey || o.HasLostRole(invitation.Sender, role, now))
+		(invitation.Sender.IsRevoked() || o.HasLostRole(invitation.Sender.Creator, role, now))
 }

@@ -281,6 +281,7 @@ var (
 		replacements.part, claimBlocks.part,
 		breakGlassMarks.part,
 		restoredTerms.part, lostGrants.part,
+		returns.part,
 	}
 
 	lastParts = []snapshotPart{

@@ -48,10 +48,11 @@ type API struct {
 	ID         string `json:"id" label:"client id" doc:"The ID of the API, which is also its client_id for introspection."`
 	Identifier string `json:"identifier" doc:"The resource parameter for the API, and the aud claim of its access tokens."`
 	APIFields
-	Rotating bool      `json:"rotating" doc:"Whether the previous secret is still valid."`
-	Issuer   string    `json:"issuer" is:"format=uri" doc:"The iss claim of the API's access tokens."`
-	Created  time.Time `json:"created_at" doc:"When the API was registered."`
-	Modified time.Time `json:"updated_at" doc:"When the registration last changed."`
+	Rotating    bool      `json:"rotating" doc:"Whether the previous secret is still valid."`
+	Issuer      string    `json:"issuer" is:"format=uri" doc:"The iss claim of the API's access tokens."`
+	CreatorLeft bool      `json:"creator_left,omitempty" label:"maker has left" doc:"Whether the secret was shown to a key or link that has been revoked. Rotate it."`
+	Created     time.Time `json:"created_at" doc:"When the API was registered."`
+	Modified    time.Time `json:"updated_at" doc:"When the registration last changed."`
 }
 
 // CreatedAPI is an API with its new secret. No other response includes the secret.

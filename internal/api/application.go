@@ -61,11 +61,12 @@ func (a *NewApplication) UnmarshalJSON(data []byte) error {
 type Application struct {
 	ID string `json:"id" label:"client id" doc:"The ID of the application, which is also its client_id."`
 	ApplicationFields
-	Public   bool      `json:"public" doc:"Whether the application has no client secret, and relies on PKCE alone."`
-	Rotating bool      `json:"rotating" doc:"Whether the previous client secret is still valid."`
-	Issuer   string    `json:"issuer" is:"format=uri" doc:"The issuer URL to configure in the application's OpenID Connect library."`
-	Created  time.Time `json:"created_at" doc:"When the application was registered."`
-	Modified time.Time `json:"updated_at" doc:"When the registration last changed."`
+	Public      bool      `json:"public" doc:"Whether the application has no client secret, and relies on PKCE alone."`
+	Rotating    bool      `json:"rotating" doc:"Whether the previous client secret is still valid."`
+	Issuer      string    `json:"issuer" is:"format=uri" doc:"The issuer URL to configure in the application's OpenID Connect library."`
+	CreatorLeft bool      `json:"creator_left,omitempty" label:"maker has left" doc:"Whether the URLs or the secret come from a revoked key or link. Check the URLs, and rotate the secret."`
+	Created     time.Time `json:"created_at" doc:"When the application was registered."`
+	Modified    time.Time `json:"updated_at" doc:"When the registration last changed."`
 }
 
 // CreatedApplication is an application with its new client secret. No other response includes the secret.

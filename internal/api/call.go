@@ -71,7 +71,7 @@ func (c *Caller) CanAccess(organization string) bool {
 // "sessions:write".
 var impliedBy = map[string][]string{
 	"sessions:write": {"people:write"},
-	"owners:write":   {"teams:write", "region:write"},
+	"owners:write":   {"region:write"},
 	"backups:read":   {"region:read", "region:write"},
 	"backups:write":  {"region:write"},
 	"nodes:read":     {"region:read", "region:write"},

@@ -40,7 +40,7 @@ type ScimClient struct {
 	TokenURL              string      `json:"token_url" is:"format=uri" doc:"The token endpoint to enter at the identity provider."`
 	Created               time.Time   `json:"created_at" doc:"When the client was registered. Rotating its secret does not change this time."`
 	Creator               string      `json:"created_by,omitempty" label:"made by" doc:"The user or the operator who created the newest secret, directly or through an API key or setup link. Omitted for secrets from before v0.43."`
-	CreatorLeft           bool        `json:"creator_left,omitempty" label:"maker has left" doc:"Whether a valid secret was created by a user who is no longer an active owner. It keeps working, so rotate it."`
+	CreatorLeft           bool        `json:"creator_left,omitempty" label:"maker has left" doc:"Whether a valid secret was created by a user who is no longer an active owner, or by a revoked key or link. It keeps working, so rotate it."`
 	Tokens                []ScimToken `json:"tokens" doc:"The tokens that were issued to the client, without their secret values."`
 	SecretExpires         *time.Time  `json:"secret_expires_at" label:"secret expires" none:"never" doc:"When the newest secret expires. Null if it never expires."`
 	Rotating              bool        `json:"rotating" doc:"Whether the previous secret is still valid."`

@@ -19,13 +19,14 @@ type NewMachineClient struct {
 
 // MachineClient is a machine client, without its secret.
 type MachineClient struct {
-	ID       string    `json:"id" label:"client id" doc:"The ID of the client, which is also its client_id and the sub claim of its tokens."`
-	Name     string    `json:"name" is:"length=200" doc:"A label for lists, such as the name of the program that uses the client."`
-	API      string    `json:"api" doc:"The identifier of the API that the client calls."`
-	Scopes   []string  `json:"scopes" doc:"The scopes that were granted. Tokens contain only those that the API still allows for machine clients."`
-	TokenURL string    `json:"token_url" is:"format=uri" doc:"The URL at which the client gets tokens with the client_credentials grant."`
-	Creator  string    `json:"created_by" doc:"The creator of the client, in the format used by the audit log."`
-	Created  time.Time `json:"created_at" doc:"When the client and its secret were issued."`
+	ID          string    `json:"id" label:"client id" doc:"The ID of the client, which is also its client_id and the sub claim of its tokens."`
+	Name        string    `json:"name" is:"length=200" doc:"A label for lists, such as the name of the program that uses the client."`
+	API         string    `json:"api" doc:"The identifier of the API that the client calls."`
+	Scopes      []string  `json:"scopes" doc:"The scopes that were granted. Tokens contain only those that the API still allows for machine clients."`
+	TokenURL    string    `json:"token_url" is:"format=uri" doc:"The URL at which the client gets tokens with the client_credentials grant."`
+	Creator     string    `json:"created_by" doc:"The creator of the client, in the format used by the audit log."`
+	CreatorLeft bool      `json:"creator_left,omitempty" label:"maker has left" doc:"Whether the user who created the client is no longer an active owner, or the key or link was revoked. The client keeps working, so replace it."`
+	Created     time.Time `json:"created_at" doc:"When the client and its secret were issued."`
 }
 
 // CreatedMachineClient is a new machine client with its secret. No other response includes the secret.

@@ -24,7 +24,7 @@ type ScimToken struct {
 	Hint        string     `json:"hint" label:"ends with" doc:"The last four characters of the token."`
 	Created     time.Time  `json:"created_at" doc:"When the token was issued."`
 	Creator     string     `json:"created_by,omitempty" label:"made by" doc:"The user or the operator who created a bearer token, directly or through an API key or setup link. Omitted for tokens from before v0.43."`
-	CreatorLeft bool       `json:"creator_left,omitempty" label:"maker has left" doc:"Whether that user is no longer an active owner. The token keeps working, so replace it."`
+	CreatorLeft bool       `json:"creator_left,omitempty" label:"maker has left" doc:"Whether that user is no longer an active owner, or the key or link was revoked. The token keeps working, so replace it."`
 	Expires     *time.Time `json:"expires_at" none:"never" doc:"When the token expires. Null if it never expires."`
 	LastUsed    *time.Time `json:"last_used_at" none:"never" doc:"When the token was last used, or null if it has never been used. The value can be up to a minute out of date."`
 	LastIP      string     `json:"last_ip,omitempty" doc:"The IP address from which the token was last used."`

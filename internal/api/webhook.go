@@ -52,6 +52,7 @@ type Webhook struct {
 	HasHeaderValue       bool            `json:"has_header_value,omitempty" doc:"Whether a value is stored for the header of a log stream."`
 	HasOAuthClientSecret bool            `json:"has_oauth_client_secret,omitempty" label:"has oauth client secret" doc:"Whether a client secret is stored for a log stream."`
 	Pruned               *PrunedEntries  `json:"pruned,omitempty" doc:"The entries that were pruned before a log stream could deliver them. Omitted if there were none."`
+	CreatorLeft          bool            `json:"creator_left,omitempty" label:"maker has left" doc:"Whether the URL or the secret comes from a user who is no longer an active owner, or from a revoked key or link. Check the URL, and rotate the secret."`
 	Created              time.Time       `json:"created_at" doc:"When the webhook was added."`
 	Modified             time.Time       `json:"updated_at" doc:"When the webhook last changed. A successful delivery does not count as a change."`
 	Deliveries           []Delivery      `json:"deliveries" label:"-" doc:"The most recent delivery attempts, newest first."`

@@ -36,6 +36,7 @@ var (
 	LegacyRedirectURITaken       = define("legacy_redirect_uri_taken", &api.Do.GetConnection.Spec)
 	RequestInProgress            = define("request_in_progress", &api.Do.GetConnectionRequest.Spec)
 	ConnectionChanged            = define("connection_changed", nil)
+	DescendantsRemain            = define("descendants_remain", nil)
 	SharedCallbackUntrusted      = define("shared_callback_untrusted", nil)
 )
 

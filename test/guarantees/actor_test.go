@@ -24,8 +24,8 @@ type actor struct {
 	// organizations.
 	organization *organization
 
-	user string // ID of the signed-in user, or of the holder of a key or setup link; empty for the operator
-	key  string // ID of the API key
+	user string   // ID of the signed-in user, or of the holder of a key or setup link; empty for the operator
+	keys []string // IDs of the API keys that created this one, and its own
 
 	mayChangeOwners bool // may create, change and remove owners
 	mayConsent      bool // may consent to a move
@@ -37,6 +37,7 @@ var operator = &actor{name: "operator", token: servicestest.OperatorToken, mayCh
 type credential struct {
 	kind, id  string
 	isAdopted bool
+	isSpent   bool   // a SCIM credential is newer than this setup link
 	path      string // where a setup link is opened
 	actor
 }
@@ -51,7 +52,7 @@ func (o *organization) addCredential(c *credential) *credential {
 // credential if necessary, and returns nil if that fails.
 func (sc *stepContext) findOrCreateCredential(name string, create func(*stepContext) *credential) *actor {
 	for _, c := range slices.Backward(sc.credentials) {
-		if c.name == name && sc.now.findResource(c.kind, c.id) != nil && sc.now.hasRole(c.user, "owner") {
+		if c.name == name && sc.now.findResource(c.kind, c.id) != nil && sc.now.hasRole(c.user, "owner") && !sc.returned[c.user] {
 			return &c.actor
 		}
 	}

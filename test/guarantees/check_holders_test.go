@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,10 +13,44 @@ func (o *observation) hasRole(id string, roles ...string) bool {
 	return id == "" || user.getBool("active") && slices.Contains(roles, user.getString("role"))
 }
 
-// actsAsOwner reports whether a user is an active owner whom no restore without a copy keeps out.
+// recordReturns notes whom the identity provider alone has brought back.
+func (t *transition) recordReturns() {
+	if t.deletedWithoutCopy {
+		clear(t.returned)
+		maps.Copy(t.returned, t.backup.returned)
+	}
+	for _, user := range t.after.resources["user"] {
+		old := t.before.findResource("user", user.id())
+		isBack := !old.getBool("active") && user.getBool("active") || !isActiveAtSource(old) && isActiveAtSource(user) || old == nil
+		if isBack && t.before.findUser(user.id()) != nil && (t.actor.name == "IdP" || t.actor == googleActor) {
+			t.returned[user.id()] = true
+		}
+	}
+	for _, session := range t.after.resources["session"] {
+		if t.before.findResource("session", session.id()) == nil && !t.wasDeleted {
+			delete(t.returned, session.getString("user"))
+		}
+	}
+}
+
+// checkSetupLinkTokens checks that a setup link serves one setup or one rotation.
+func (t *transition) checkSetupLinkTokens() {
+	creations := []string{do.CreateScimToken.Spec.ID, do.CreateScimClient.Spec.ID, do.RotateScimClientSecret.Spec.ID}
+	if !slices.Contains(creations, t.action.operation) || !t.response.isSuccess() {
+		return
+	}
+	for _, c := range t.credentials {
+		if t.actor == &c.actor && c.isSpent && len(t.before.filterResources("user", fieldIs("source", "scim"))) > 0 {
+			t.fail(leavers, "a setup link has created a second SCIM credential", "%s", t.response.body)
+		}
+		c.isSpent = c.kind == "setup link"
+	}
+}
+
+// actsAsOwner reports whether a user is an active owner whom no restore without a copy keeps out, and not only by the word of SCIM.
 func (t *transition) actsAsOwner(id string) bool {
 	isKeptOut := t.isLocked && id != "" && t.after.findResource("user", id)["source"] != "root"
-	return t.after.hasRole(id, "owner") && !isKeptOut
+	return t.after.hasRole(id, "owner") && !isKeptOut && !t.returned[id]
 }
 
 // checkKeysAndLinks uses every API key and setup link, which must work exactly while its holder is an active owner.
@@ -57,7 +92,7 @@ func (t *transition) isAccepted(by *actor) bool {
 }
 
 func (t *transition) recordAdoption(c *credential) {
-	if t.actor.key != "" {
+	if len(t.actor.keys) > 0 {
 		t.fail(leavers, "an API key has adopted a key", "%s", t.actor.name)
 	}
 	if secret := t.response.decodeJSON().getString("key"); secret != "" {
@@ -66,7 +101,7 @@ func (t *transition) recordAdoption(c *credential) {
 		}
 		c.token = secret
 	}
-	c.user, c.mayConsent, c.isAdopted = t.actor.user, t.actor.mayConsent, true
+	c.user, c.keys, c.mayConsent, c.isAdopted = t.actor.user, []string{c.id}, t.actor.mayConsent, true
 }
 
 func hasStoppedInvitation(user object) bool { return user.getBool("invitation_stopped") }
@@ -82,9 +117,10 @@ func (t *transition) checkInvitations() {
 	if t.deletedWithoutCopy {
 		clear(t.senders) // The backup may be older than a resending.
 	}
-	mayRevoke := t.action.operation == do.RevokeOrganizationKey.Spec.ID || t.action.operation == do.RecoverOrganization.Spec.ID
+	mayRevoke := t.action.operation == do.RevokeOrganizationKey.Spec.ID && !strings.Contains(t.request, "cascade=false") ||
+		t.action.operation == do.RecoverOrganization.Spec.ID
 	for id, sender := range t.senders { // The invitation of a deleted user returns with that user, so it counts too.
-		if mayRevoke && t.before.findResource("key", sender.key) != nil && t.after.findResource("key", sender.key) == nil {
+		if mayRevoke && t.hasRevoked(sender.keys) {
 			sender.user = "a revoked key"
 			t.senders[id] = sender
 		}
@@ -103,11 +139,24 @@ func (t *transition) checkInvitations() {
 			continue
 		}
 		canSend := t.actsAsOwner(sender.user) ||
-			t.after.hasRole(sender.user, role) && !t.after.organizationRecord().getBool("suspended")
+			t.after.hasRole(sender.user, role) && !t.returned[sender.user] && !t.after.organizationRecord().getBool("suspended")
 		if want := !canSend && (role == "owner" || role == "administrator"); want != hasStoppedInvitation(user) {
 			t.fail(leavers, "an invitation does not follow its sender's access", "%s from %s", mustEncodeJSON(user), sender.name)
 		}
 	}
+}
+
+// hasRevoked reports whether the action has revoked one of a line of keys, each of which created the next, and none after it still works.
+func (t *transition) hasRevoked(keys []string) bool {
+	for _, key := range slices.Backward(keys) {
+		if t.after.findResource("key", key) != nil {
+			return false
+		}
+		if t.before.findResource("key", key) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // hasVouchedFor reports whether the action has sent a user's invitation, changed its address or given the user a leading role.

@@ -45,6 +45,7 @@ type model struct {
 	endedOverrides   map[membership]bool   // overrides whose user has left the team
 	agentConnections map[string]string     // the connection through which each agent was connected
 	senders          map[string]actor      // who answers for each pending invitation, by the ID of the invited user
+	returned         map[string]bool       // users whom the identity provider has reactivated, and who have not signed in since
 	identityModel
 	holdModel
 	decisionModel
@@ -56,7 +57,7 @@ type model struct {
 func newModel() model {
 	return model{
 		names: map[string]string{}, leavers: map[string]*leaver{}, inactiveOwners: map[string]bool{},
-		revoked: map[string]bool{}, agentConnections: map[string]string{}, senders: map[string]actor{},
+		revoked: map[string]bool{}, agentConnections: map[string]string{}, senders: map[string]actor{}, returned: map[string]bool{},
 		secrets: map[string][]string{},
 		retired: map[string]string{}, markerHolders: map[string]map[string]bool{}, erased: map[string]bool{},
 		overrides: map[membership]string{}, endedOverrides: map[membership]bool{}, identityModel: newIdentityModel(),
@@ -141,7 +142,9 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkLegacyValues()
 		t.checkProviders()
 		t.checkRevocations()
+		t.recordReturns()
 		t.checkKeysAndLinks()
+		t.checkSetupLinkTokens()
 		t.checkInvitations()
 		t.checkErasure()
 		t.recordErasureTimes()

@@ -22,6 +22,7 @@ type observation struct {
 	access map[string][]byte
 	// holdModel has the absences and blocks at the time of a backup. It is empty in other observations.
 	holdModel holdModel
+	returned  map[string]bool // likewise
 
 	// These fields are set only for an organization that uses Google.
 	sync    object              // the sync and its last report; nil if the organization is not connected

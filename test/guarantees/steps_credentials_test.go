@@ -3,6 +3,7 @@ package guarantees
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"domicile/oidc/oidctest"
@@ -28,8 +29,8 @@ func (sc *stepContext) createKey(permissions string) *credential {
 	}
 	return sc.addCredential(&credential{kind: "key", id: created.decodeJSON().id(), actor: actor{
 		name: name, token: created.decodeJSON().getString("key"), mayConsent: sc.actor.mayConsent,
-		user: sc.actor.user, key: created.decodeJSON().id(),
-		mayChangeOwners: permissions == "teams:write" || strings.Contains(permissions, "owners:write"),
+		user: sc.actor.user, keys: append(slices.Clone(sc.actor.keys), created.decodeJSON().id()),
+		mayChangeOwners: strings.Contains(permissions, "owners:write"),
 	}})
 }
 
@@ -74,7 +75,7 @@ var credentialSteps = []stepKind{
 		sc.createKey(pick(sc, "people:write", "teams:write", "organizations:write", "keys:write"))
 	}},
 	{2, func(sc *stepContext) {
-		sc.runOperationWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true"), nil, sc.pickResource("key").id())
+		sc.runOperationWithQuery(do.RevokeOrganizationKey.Spec, pick(sc, "", "?cascade=true", "?cascade=false"), nil, sc.pickResource("key").id())
 	}},
 	{3, func(sc *stepContext) {
 		sc.runOperation(do.AdoptOrganizationKey.Spec, object{"keep_secret": sc.randomBool(40)}, sc.pickResource("key").id())
@@ -95,6 +96,13 @@ var credentialSteps = []stepKind{
 		s.runOperation(do.InviteUser.Spec, object{"email": invited.email(), "role": pick(sc, "owner", "administrator")})
 		sc.endOwnership(sc.now.findResource("user", owner.user))
 		sc.newSubstep().signIn(invited)
+	}},
+	{2, func(sc *stepContext) { // The holder of a setup link creates more than one token.
+		if link := sc.newSubstep().withActor(operator).createSetupLink(); link != nil {
+			for range 2 {
+				sc.newSubstep().withActor(&link.actor).createToken()
+			}
+		}
 	}},
 	{1, func(sc *stepContext) {
 		if link := sc.createSetupLink(); link != nil && sc.randomBool(60) {

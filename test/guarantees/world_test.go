@@ -258,7 +258,7 @@ func (w *world) backUp(r *region) {
 	for _, o := range w.organizations {
 		if o.region == r && !o.deleted {
 			o.backups = append(o.backups, name)
-			o.backedUp[name] = o.now
+			o.backedUp[name], o.now.returned = o.now, maps.Clone(o.returned)
 			o.now.holdModel = holdModel{absentAs: maps.Clone(o.absentAs), blocked: maps.Clone(o.blocked)}
 		}
 	}

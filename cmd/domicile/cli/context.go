@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"weak"
 
 	"github.com/spf13/cobra"
 )
@@ -143,23 +144,25 @@ func completeContexts(*cobra.Command, []string, string) ([]string, cobra.ShellCo
 }
 
 // contextFlag is the value of a flag that names a target's context.
-type contextFlag struct{ target *target }
+//
+// The pointer is weak because cobra never forgets a flag with a completion, and the target leads to all commands.
+type contextFlag struct{ target weak.Pointer[target] }
 
 func (t *target) addContextFlag(cmd *cobra.Command, name, usage string) {
-	cmd.PersistentFlags().Var(contextFlag{t}, name, usage)
+	cmd.PersistentFlags().Var(contextFlag{weak.Make(t)}, name, usage)
 	_ = cmd.RegisterFlagCompletionFunc(name, completeContexts)
 }
 
 // Set implements pflag.Value.
 func (f contextFlag) Set(name string) error {
-	if f.target.context = name; name == "" {
+	if f.target.Value().context = name; name == "" {
 		return errors.New("must not be empty")
 	}
 	return nil
 }
 
 // String implements pflag.Value.
-func (f contextFlag) String() string { return f.target.context }
+func (f contextFlag) String() string { return f.target.Value().context }
 
 // Type implements pflag.Value.
 func (f contextFlag) Type() string { return "name" }
@@ -170,7 +173,7 @@ func announceContext(cmd *cobra.Command) error {
 	if flag == nil {
 		return nil
 	}
-	e, err := flag.Value.(contextFlag).target.resolve()
+	e, err := flag.Value.(contextFlag).target.Value().resolve()
 	if err == nil && e.announce != nil {
 		e.announce()
 	}

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"domicile/internal/api"
+	"domicile/internal/collections"
 )
 
 func newKeyCommand() *cobra.Command {
@@ -69,7 +72,13 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 		func(cmd *cobra.Command, args []string, in any) error {
 			// List the keys and links that this API key created. A failure of the list must not delay the revocation.
 			created, listErr := callOperation(res.target, cmd, api.Do.ListKeyDescendants, args, nil)
-			if err := res.target.runOperation(cmd, o, args, in, nil); err != nil {
+			err := res.target.runOperation(cmd, o, args, in, nil)
+			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.Status == http.StatusConflict && refusal.Field == "cascade" {
+				names := collections.Map(created.Descendants, func(k api.KeyDescendant) string { return fmt.Sprintf("\n  %q (%s)", k.Name, sanitize(k.ID)) })
+				return fmt.Errorf("the key is revoked, but keys or setup links that it created still work:%s\n"+
+					"Run the command again with --cascade to revoke them, or with --cascade=false to keep them", strings.Join(names, ""))
+			}
+			if err != nil {
 				return err
 			}
 			if listErr != nil {
@@ -83,7 +92,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			case cascade:
 				message += " The API keys and setup links created by this key were also revoked."
 			default:
-				message += " The API keys and setup links created by this key still work. To revoke them, run the command again with --cascade."
+				message += " The API keys and setup links created by this key still work."
 			}
 			if !res.target.IsJSON() {
 				if err := res.target.PrintResult(out, "%s", message); err != nil {

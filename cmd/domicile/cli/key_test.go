@@ -68,9 +68,12 @@ func TestKeyRevoke_listsDescendantKeys(t *testing.T) {
 	if out := s.run("key", "descendants", first.ID); !strings.Contains(out, "Second") {
 		t.Errorf("descendants:\n%s", out)
 	}
-	if out := s.run("key", "revoke", first.ID, "--yes"); !strings.Contains(out, "Second") ||
-		!strings.Contains(out, "--cascade") {
-		t.Errorf("revoke:\n%s", out)
+	if _, stderr, code := s.runRaw("", "key", "revoke", first.ID, "--yes"); code != 1 || !strings.Contains(stderr, "Second") ||
+		!strings.Contains(stderr, "--cascade=false") {
+		t.Errorf("revoke: exit %d: %s", code, stderr)
+	}
+	if out := s.run("key", "revoke", first.ID, "--cascade=false", "--yes"); !strings.Contains(out, "still work") {
+		t.Errorf("revoke --cascade=false:\n%s", out)
 	}
 	var revoked struct {
 		Message string

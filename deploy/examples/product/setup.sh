@@ -11,7 +11,7 @@ api=$(domicile api create --name Tools --identifier "$mcp_url" --scope tools --a
 self_serve=$(domicile org create self-serve --name "Personal accounts" --long-grants-without-sync -o json)
 
 api_key=$(domicile key create --name "Product settings" --right organizations:write --right keys:write --right sign-in:write \
-  --right domains:write --right people:write --right teams:write -o json)
+  --right domains:write --right people:write --right teams:write --right owners:write -o json)
 vouch_key=$(domicile key create --name "Product login" --organization self-serve --right vouching:write --right people:write -o json)
 staff_key=$(domicile key create --name "Staff login" --right console-links:write --set support -o json)
 domicile settings set --new-scim off --auto-activate --product-login-url "$url/login" --yes >/dev/null

@@ -73,6 +73,7 @@ var constructors = []any{
 	tree.New[*directory.RestoredTerm],
 	tree.New[*directory.RetiredCredential],
 	tree.New[*directory.RetiredLink],
+	tree.New[*directory.Return],
 	tree.New[*directory.Role],
 	tree.New[*directory.Schema],
 	tree.New[*directory.SCIMClient],

@@ -25,7 +25,7 @@ type holderEnv struct {
 	keyID, key string
 }
 
-const payrollKey = `{"name":"Payroll","rights":["people:write","teams:write","keys:write","directory-sync:write","organizations:write"]}`
+const payrollKey = `{"name":"Payroll","rights":["people:write","teams:write","owners:write","keys:write","directory-sync:write","organizations:write"]}`
 
 func newHolderEnv(t *testing.T, env *regiontest.AdminEnv) *holderEnv {
 	h := &holderEnv{OrgFixture: env.NewOrgFixture("acme"), t: t}
@@ -66,7 +66,7 @@ func (h *holderEnv) wantAcceptable(user map[string]any, want bool) {
 	id := user["id"].(string)
 	shown := regiontest.FetchJSON[api.User](h.Env, regiontest.AdminRequest{Method: "GET", Path: h.Path + "/users/" + id})
 	result, _ := fsm.DryRun(h.ReadView(), command.Command{Organization: h.ID, Payload: &command.OpenLocalSession{
-		ID: "session", Hash: directory.Hash{1}, Challenge: directory.Hash{2}, ChallengeExpiry: directory.Time(time.Now().Add(time.Minute).UnixMicro()),
+		ID: "session", Hash: directory.Hash{1}, Challenge: directory.Hash{2}, ChallengeExpiry: directory.Time(h.Env.Ledger.Now().Add(time.Minute).UnixMicro()),
 		Email: shown.UserName, User: directory.ResourceID(id), Lifetime: 60_000_000,
 	}})
 	if shown.Invitation.Stopped == want || (result.Error == nil) != want {

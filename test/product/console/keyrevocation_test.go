@@ -1,10 +1,13 @@
 package console_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 
+	"domicile/fsm/directory"
 	"domicile/test/product/regiontest"
 )
 
@@ -27,7 +30,14 @@ func TestRevokeKey_revokesChildKeysOnlyIfRequested(t *testing.T) {
 	f := env.NewOrgFixture("acme")
 	id, child := createParentAndChildKeys(f)
 	path := f.Path + "/keys/" + id
-	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: path})
+	for range 2 {
+		problem := env.WantProblem(regiontest.AdminRequest{Method: "DELETE", Path: path}, http.StatusConflict, "cascade")
+		regiontest.WantTexts(t, fmt.Sprint(problem["code"], problem["detail"]), "descendants_remain", "the key is revoked", "Offspring")
+		if keys := env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/keys"}).Body; strings.Contains(keys, `"id":"`+id) {
+			t.Errorf("the key is not revoked: %s", keys)
+		}
+	}
+	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: path + "?cascade=false"})
 	env.MustDo(http.StatusOK, regiontest.AdminRequest{Method: "GET", Path: f.Path + "/keys", Token: child})
 	if list := env.MustDo(http.StatusOK,
 		regiontest.AdminRequest{Method: "GET", Path: path + "/descendants"})["descendants"].([]any); len(list) != 1 {
@@ -49,7 +59,9 @@ func TestConsole_preselectsChildKeysForRevocation(t *testing.T) {
 			form.Del("cascade")
 		}
 		f.SubmitAsOwner("/keys", form)
-		env.WantProblem(regiontest.AdminRequest{Method: "DELETE", Path: f.Path + "/keys/" + id}, http.StatusNotFound, "")
+		if _, exists := f.ReadView().Key(f.ID, directory.KeyID(id)); exists {
+			t.Errorf("declined: %t; the key is not revoked", isDeclined)
+		}
 		if got := env.Do(regiontest.AdminRequest{Method: "GET", Path: f.Path + "/keys", Token: child}); got.Status != want {
 			t.Errorf("declined: %t; the second key gets %d, want %d", isDeclined, got.Status, want)
 		}

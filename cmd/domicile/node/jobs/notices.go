@@ -435,13 +435,13 @@ var notices = [...]notice{
 		kind: directory.MessageKeys, detail: directory.DetailUpgrade, to: ownerAndOperatorRecipients, page: keysPage,
 		subject: "API keys of {organization} need a new holder",
 		summary: "From now on, an API key or setup link works only while the person who created it is an active owner. Those below belong to people who are not.",
-		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest.",
+		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest. If directory sync reactivates that user, they work again after the user’s next sign-in.",
 		guide:   "docs/customers/api-keys.md#adopt-a-key",
 	}, {
 		kind: directory.MessageKeys, to: ownerRecipients, page: keysPage,
 		subject: "API keys or setup links of {organization} have stopped",
 		summary: "The keys and links below belong to someone who is no longer an active owner of {organization}. Programs that use them are refused.",
-		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest.",
+		advice:  "In the console, adopt the keys that your programs still use, and revoke the rest. If directory sync reactivates that user, they work again after the user’s next sign-in.",
 		guide:   "docs/customers/api-keys.md#adopt-a-key",
 	}, {
 		kind: directory.MessageUserEmailChanged, to: previousEmailRecipients,
