@@ -32,7 +32,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 		for _, l := range ui.New().Languages()[1:] {
 			// The ledger's errors can arrive as plain text, which is matched only against api.json.
 			isFromLedger := filepath.Dir(pos.Filename) == "../fsm"
-			if !l.Has(format) || isFromLedger && readAPITranslations(t, l.Code)[format] == "" {
+			if !l.Has(format) || isFromLedger && readAPITranslations(t, l.Code)[format] == nil {
 				t.Errorf("%s: translations/%s/api.json has no %q", pos, l.Code, format)
 			}
 		}
@@ -56,7 +56,7 @@ func TestAPIErrors_areTranslated(t *testing.T) {
 	}
 }
 
-func readAPITranslations(t *testing.T, language string) (texts map[string]string) {
+func readAPITranslations(t *testing.T, language string) (texts map[string]any) {
 	data, err := os.ReadFile("../internal/ui/translations/" + language + "/api.json")
 	if err = cmp.Or(err, json.Unmarshal(data, &texts)); err != nil {
 		t.Fatal(err)

@@ -302,6 +302,10 @@ var replays = []replay{
 		"raise_level_26", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
 	}},
 	{"replay_26", true, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
+	{"replay_27_authors", false, []string{
+		"raise_level_26", "create_organization", "create_user", "create_key_4", "put_webhook", "raise_level_27",
+		"create_key_5", "create_token_3", "put_webhook_6", "delete_key_2", "update_organization",
+	}},
 	{"replay_27", false, []string{"raise_level_26", "create_organization", "create_user", "raise_level_27"}},
 }
 

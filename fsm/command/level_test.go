@@ -26,6 +26,8 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 		case slices.Contains(level25Samples, p), slices.Contains(certificateSamples, p), slices.Contains(signInDetailsSamples, p),
 			slices.Contains(streamSamples, p), slices.Contains(replacementSamples, p), slices.Contains(assertionSamples, p):
 			want = levels.V0_42
+		case slices.Contains(authorSamples, p):
+			want = levels.V0_44
 		case p == changedGroupIDSample:
 			want = levels.First
 		case slices.Contains(holderSamples, p), slices.Contains(restoredSamples, p), slices.Contains(movedTeamSamples, p):

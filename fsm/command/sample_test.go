@@ -242,7 +242,8 @@ func allSamples() []command.Payload {
 		restoredSamples, []command.Payload{oauthStreamSample, skipSample},
 		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample},
 		movedTeamSamples, scimUserGroupSamples, profileSamples, profileUserSamples, []command.Payload{invitedNamesSample},
-		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample})
+		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample},
+		authorSamples)
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

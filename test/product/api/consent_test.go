@@ -56,7 +56,7 @@ func TestMoveConsent_requiresOwnerCredentials(t *testing.T) {
 
 	ownerKey, first := newKey(keys, regiontest.AdminRequest{Session: f.Owner})
 	ownerChildKey, second := newKey(keys, ownerKey)
-	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: keys + "/" + first})
+	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: keys + "/" + first + "?cascade=false"})
 	if status := consent(ownerChildKey); status != http.StatusOK {
 		t.Fatalf("a key that descends from an owner gets %d", status)
 	}

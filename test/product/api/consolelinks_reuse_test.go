@@ -16,7 +16,7 @@ func TestNamedLink_followsItsOrganizationAndNotTheSlug(t *testing.T) {
 	first := env.MustDo(http.StatusCreated, regiontest.AdminRequest{
 		Method: "POST", Path: regiontest.OrganizationsPath, Body: `{"slug":"acme","name":"First"}`,
 	})["id"].(string)
-	cookie := env.SignInAsStaff(api.NewConsoleLink{Name: "ann", Organizations: []string{"acme"}})
+	cookie := env.SignInAsStaff(api.NewConsoleLink{Name: "ann", Permissions: []string{"organizations:write", "people:write"}, Organizations: []string{"acme"}})
 	want := func(status int, method, path, body string) {
 		t.Helper()
 		got := env.Do(regiontest.AdminRequest{Method: method, Path: path, Body: body, LinkCookie: cookie, Site: "same-origin"})

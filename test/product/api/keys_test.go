@@ -171,7 +171,7 @@ func TestAPIKeys_enforcePermissionsAndScope(t *testing.T) {
 		last["creator_left"] != false {
 		t.Errorf("keys %v", list)
 	}
-	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: mine.Path + "/keys/" + orgKeyID})
+	env.MustDo(http.StatusNoContent, regiontest.AdminRequest{Method: "DELETE", Path: mine.Path + "/keys/" + orgKeyID + "?cascade=false"})
 	list = env.MustDo(http.StatusOK,
 		regiontest.AdminRequest{Method: "GET", Path: mine.Path + "/keys", Session: mine.Owner})["keys"].([]any)
 	if len(list) != 2 || list[1].(map[string]any)["creator_left"] != true {

@@ -105,7 +105,7 @@ func TestStream_namesActorsWithTheirAddressesExceptTheOperator(t *testing.T) {
 	o.Propose(&command.DeleteKey{ID: directory.KeyID(ownKey)})
 	o.Env.Ledger.MustApply("", &command.DeleteKey{ID: directory.KeyID(regionKey)})
 
-	o.rename("By staff", regiontest.AdminRequest{LinkCookie: o.Env.SignInAsStaff(api.NewConsoleLink{Name: "ann"})})
+	o.rename("By staff", regiontest.AdminRequest{LinkCookie: o.Env.SignInAsStaff(api.NewConsoleLink{Name: "ann", Permissions: []string{"organizations:write"}})})
 
 	entries, text := o.deliver()
 	operator := func(name string) api.StreamActor {
