@@ -21,6 +21,8 @@ type auditValue struct {
 	secret bool     // log only that the field changed, never its value
 	// onlyDifference logs only the added and removed items of a list, however short it is. Whole lists could be truncated before the change.
 	onlyDifference bool
+	// whole is set if the items show only a part of the value. A change of the rest is logged like that of a secret.
+	whole string
 }
 
 // auditDiff returns the differences between two versions of a record, for the audit log. A nil pointer means that the
@@ -33,7 +35,13 @@ func auditDiff[T any](tx *txn, before, after *T, values func(*T) []auditValue) [
 		if record == nil {
 			return nil
 		}
-		return values(record)
+		all := values(record)
+		if tx.state.Level() < levels.V0_44 {
+			for i := range all {
+				all[i].whole = ""
+			}
+		}
+		return all
 	}
 	return diffValues(valuesOf(before), valuesOf(after))
 }
@@ -54,6 +62,10 @@ func diffValues(before, after []auditValue) []directory.AuditChange {
 	}
 	for _, v := range longer {
 		old, next := find(before, v.field).items, find(after, v.field).items
+		if slices.Equal(old, next) && find(before, v.field).whole != find(after, v.field).whole {
+			all = append(all, directory.AuditChange{Field: v.field})
+			continue
+		}
 		if both := slices.Concat(old, next); slices.Equal(old, next) ||
 			len(both) == 1 && (both[0] == "false" || both[0] == "0") {
 			continue // skip unchanged fields, and zero values in a created or deleted record
@@ -142,7 +154,7 @@ func urlOriginValue(field, address string) auditValue {
 	if path != "" {
 		host += "/…"
 	}
-	return stringValue(field, scheme+"://"+host)
+	return auditValue{field: field, items: []string{scheme + "://" + host}, whole: address}
 }
 
 // organizationAuditValues returns the audit values of an organization. It covers every field, so changedOrganizationFields also

@@ -109,3 +109,18 @@ func TestURLOriginValue_omitsSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestAudit_saysThatAURLChangedWithoutShowingItsPath(t *testing.T) {
+	for level, want := range map[uint64]string{levels.V0_43: "", levels.V0_44: " url[>]"} {
+		l := newLedgerAt(t, level)
+		put := &command.PutWebhook{ID: "hook", Secret: []byte("sealed"), WebhookFields: directory.WebhookFields{Name: "Chat"}}
+		for _, put.URL = range []string{"https://chat.example/hook", "https://chat.example/elsewhere"} {
+			l.mustApplyChangeAs("operator", "acme", put)
+			put.ExpectVersion = l.fsm.View().Seq()
+		}
+		got := formatAuditRow(slices.Collect(l.organization("acme").AuditRows())[0])
+		if strings.TrimSpace(got) != "operator webhook.changed hook"+want {
+			t.Errorf("level %d: the entry is %q", level, got)
+		}
+	}
+}
