@@ -76,7 +76,7 @@ func restoreLoss(req *Request) (Result, error) {
 		effects := req.describeRestoredUsers(&restored)
 		return req.askToConfirm(confirmPrompt{
 			Title: "Restore this access?", Button: "Restore", Effects: effects, Basis: effects,
-			Text: "The users get these roles, even if they were removed intentionally. Restored access ends after 30 days. Role overrides that return last as long as the user is in the team.",
+			Text: "The users get these roles, even if they were removed intentionally. Restored access ends after 30 days. Role overrides that return do not end with it.",
 		}), nil
 	case restored.Skipped > 0:
 		return Result{Text: "Access was restored for everyone except %d users who are deactivated or deleted.", Args: []any{restored.Skipped}}, nil

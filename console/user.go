@@ -22,6 +22,7 @@ var userPage = Page{
 		"deactivate":   {api.Do.UpdateUser.Spec, withStoppedKeys(deactivateUser)},
 		"reinvite":     newFormButton(api.Do.SendInvitation, Result{Text: "The invitation was resent."}),
 		"leave-team":   {api.Do.RemoveTeamMember.Spec, removeUserFromTeam},
+		"end-override": {api.Do.RemoveTeamMember.Spec, removeDormantOverride},
 		"give":         {api.Do.GiveRole.Spec, withOwnerConfirmation(confirmIfKeysStop(replaceOwnerRolePrompt, assignRole))},
 		"take":         {api.Do.TakeRole.Spec, removeRole},
 		"delete":       {api.Do.DeleteUser.Spec, withStoppedKeys(deleteUser)},
@@ -207,6 +208,14 @@ var removeUserFromTeam = withImpact(countUsersLosingAccess, withUserConfirmation
 	_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.Form.Get("team"), req.ID)
 	return Result{Text: "The manual assignment was removed."}, err
 }))
+
+var removeDormantOverride = withUserConfirmation(confirmPrompt{
+	Title: "Remove the role override of %s?", Button: "Remove",
+	Text: "If the user joins the team again, their groups decide their role.",
+}, func(req *Request) (Result, error) {
+	_, err := runOp(req, api.Do.RemoveTeamMember, api.None{}, req.Form.Get("team"), req.ID)
+	return Result{Text: "The role override was removed."}, err
+})
 
 var signOutUser = withEndedAgents(withUserConfirmation(confirmPrompt{
 	Title: "End all sessions of %s?", Text: "The user is signed out everywhere, and can sign in again.", Button: "End all sessions",

@@ -35,7 +35,7 @@ func changeGrants(tx *txn, o *state.Organization, g *command.ChangeGrants) (comm
 	}
 	tx.dropStaleRoleOverrides(o, drop, put) // do this first, so that a new grant cannot reactivate a stale override
 	for _, grant := range put {
-		tx.dropContradictedOverride(o, grant)
+		changed = tx.dropContradictedOverride(o, grant) || changed
 	}
 	for _, grant := range put {
 		changed = tx.addGrant(o, grant) || changed
@@ -150,16 +150,21 @@ func (tx *txn) addGrant(o *state.Organization, grant *directory.Grant) bool {
 	return true
 }
 
-// dropContradictedOverride removes a held override if a grant adds its user to the team with another role. The caller cannot see
-// the override while the user is not in the team, so it must not replace the role that they chose.
-func (tx *txn) dropContradictedOverride(o *state.Organization, grant *directory.Grant) {
+// dropContradictedOverride removes an override that would replace the role of a new manual membership, and reports
+// whether it did. That applies to a restriction, and to a held override of a user who is not in the team.
+func (tx *txn) dropContradictedOverride(o *state.Organization, grant *directory.Grant) bool {
 	override, ok := o.Grant(&directory.Grant{User: grant.User, Team: grant.Team, Override: true})
-	if !ok || override.HeldFor == "" || override.Role == grant.Role {
-		return
+	if !ok || override.Role == grant.Role {
+		return false
 	}
-	if user, ok := o.UserByNumber(grant.User); ok && !o.IsInTeam(user, grant.Team, tx.now) {
+	isContradicted := !grant.Override && tx.state.OutlastsMembership(override)
+	if user, ok := o.UserByNumber(grant.User); ok && override.HeldFor != "" && !o.IsInTeam(user, grant.Team, tx.now) {
+		isContradicted = true
+	}
+	if isContradicted {
 		tx.state.DropGrant(o, override)
 	}
+	return isContradicted
 }
 
 func (tx *txn) dropStaleRoleOverrides(o *state.Organization, lists ...[]*directory.Grant) {
@@ -184,7 +189,11 @@ func (tx *txn) resolveGrants(
 		if !validate {
 			continue
 		}
-		if refusal := tx.validateGrant(o, user, grant); refusal != nil {
+		checked := *grant
+		if tx.state.OutlastsMembership(grant) {
+			checked.Override = false // A restore from a backup brings it back even if the user is out of the team.
+		}
+		if refusal := tx.validateGrant(o, user, &checked); refusal != nil {
 			return nil, refusal
 		}
 	}
@@ -213,8 +222,7 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 		}
 	}
 	if grant.Override && !o.IsInTeam(user, grant.Team, tx.now) {
-		return directory.Errorf(directory.KindConflict, "override",
-			"user %s is not a member of team %s, so there is no role to override", user.ID, grant.Team)
+		return directory.NothingToOverrideError(user.ID, grant.Team)
 	}
 	return nil
 }
@@ -223,7 +231,7 @@ func (tx *txn) validateGrant(o *state.Organization, user *directory.User, grant 
 // reverting to the previous settings restores all access.
 //
 // If the new settings remove a user from a team, the user's role override in that team becomes inactive until the
-// settings are reverted. If the user's memberships change in the meantime, the override is deleted.
+// settings are reverted. If the user's memberships change in the meantime, an override that raises the role is deleted.
 func putAccess(tx *txn, o *state.Organization, p *command.PutAccess) (command.Result, *directory.Error) {
 	old := o.Rules().Settings()
 	if p.ExpectVersion != old.Version {

@@ -322,6 +322,7 @@ func (tx *txn) apply(c *command.Command) (command.Result, *directory.Error) {
 	reductions := feed.Emit(tx.state, tx.feedCause())
 	losses := tx.recordAccessLoss(c.Payload, reductions)
 	tx.recordLostGrants(dropped, losses)
+	tx.settleEndedGrants(c.Payload, dropped)
 	return result, refusal
 }
 

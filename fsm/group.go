@@ -112,16 +112,23 @@ func (tx *txn) changeMembers(
 	default:
 		return false
 	}
-	var removed []directory.Number
+	var removed, wereRestored []directory.Number
 	for _, member := range remove {
 		if _, stays := slices.BinarySearch(change.add, member); !stays {
-			if o.RemoveMember(group, member) || tx.endRestoredMembership(o, group, member) {
-				tx.state.DropStaleOverrides(o, member)
-				removed = append(removed, member)
+			if !o.RemoveMember(group, member) {
+				if !tx.endRestoredMembership(o, group, member) {
+					continue
+				}
+				wereRestored = append(wereRestored, member)
 			}
+			tx.state.DropStaleOverrides(o, member)
+			removed = append(removed, member)
 		}
 	}
 	tx.recordMembershipLoss(o, group, removed)
+	for _, member := range wereRestored {
+		tx.settleMembership(o, member, group)
+	}
 	added := make([]directory.Number, 0, len(change.add))
 	for _, member := range change.add {
 		if tx.addMember(o, group, member) {

@@ -77,7 +77,7 @@ func (r *lossRestore) plan(c *command.RestoreLoss) *directory.Error {
 	r.byUser = make(map[directory.Number]*restoredItems)
 	for _, id := range c.Users {
 		if user, ok := o.User(id); ok && user.Active {
-			r.planUser(user, &c.Selector)
+			r.planUser(user, c)
 		}
 	}
 	switch grants := len(r.grants) + len(r.overrides); {
@@ -92,13 +92,13 @@ func (r *lossRestore) plan(c *command.RestoreLoss) *directory.Error {
 	return nil
 }
 
-func (r *lossRestore) planUser(user *directory.User, selector *directory.LossSelector) {
+func (r *lossRestore) planUser(user *directory.User, c *command.RestoreLoss) {
 	o := r.o
 	var teams []directory.TeamID // includes those that the user has regained in another way
 	for fact := range o.LossFactsOf(r.loss.Seq, user.Number) {
 		step, _ := o.LossStep(r.loss.Seq, fact.Step)
 		switch {
-		case !selector.Matches(r.loss, fact, step):
+		case !c.Selector.Matches(r.loss, fact, step), fact.Settled && !c.IncludeSettled:
 		case fact.IsTeamOrRole():
 			if r.grants = append(r.grants, fact); step != nil {
 				teams = append(teams, step.Team)
@@ -203,6 +203,7 @@ func revokeRestoredAccess(tx *txn, o *state.Organization, r *command.EndRestored
 		items := findRestoredItems(o, loss, user)
 		items.expires = 0
 		tx.auditRestored("user.restored_access_ended", loss, items)
+		tx.settleMembershipsRestoredFrom(o, loss, number)
 		changed = o.RemoveMembershipsRestoredFrom(loss.Seq, number) || changed
 		changed = tx.state.DropRestoredGrants(o, loss.Seq, number, func(*directory.Grant) bool { return true }) || changed
 		tx.state.DropStaleOverrides(o, number)

@@ -37,7 +37,10 @@ func (tx *txn) recordLostGrants(dropped []*directory.Grant, losses []accessLoss)
 	}
 	for _, grant := range slices.Concat(dropped, tx.findRemainingOverrides(o, losses)) {
 		if user, ok := o.UserByNumber(grant.User); ok && !grant.Expired(tx.now) {
-			o.PutLostGrant(directory.LostGrant{Loss: loss.Seq, Grant: *grant, Ended: grant.Override && !o.IsInTeam(user, grant.Team, tx.now)})
+			_, isStored := o.Grant(grant)
+			ended := grant.Override && !o.IsInTeam(user, grant.Team, tx.now)
+			stayed := ended && isStored && tx.state.OutlastsMembership(grant)
+			o.PutLostGrant(directory.LostGrant{Loss: loss.Seq, Grant: *grant, Ended: ended, Stayed: stayed})
 		}
 	}
 }
@@ -50,7 +53,7 @@ func (tx *txn) findRemainingOverrides(o *state.Organization, losses []accessLoss
 	}
 	for _, user := range tx.lost {
 		for grant := range o.GrantsOf(user) {
-			if grant.Override && grant.Role == directory.RoleMember {
+			if grant.IsRestriction() {
 				overrides = append(overrides, grant)
 			}
 		}
@@ -112,7 +115,7 @@ func (r *lossRestore) restoreOverride(lost lostOverride) bool {
 		return false
 	case lost.Ended && isManual && manual.Role != lost.Role:
 		return false
-	case !lost.Ended && role == lost.roleBefore: // It was removed later, and the restore has not raised the role.
+	case (!lost.Ended || lost.Stayed) && role == lost.roleBefore: // It was removed later, and the restore has not raised the role.
 		return false
 	}
 	override := lost.Grant

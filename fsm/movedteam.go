@@ -43,6 +43,9 @@ func (tx *txn) moveTeams(o *state.Organization, moves []directory.TeamMove) (des
 		to, _ = o.Group(move.To)
 		tx.syncTeamName(o, to)
 		for _, override := range replaced {
+			if _, stays := o.StoredTeam(override.Team); !stays && tx.state.OutlastsMembership(override) {
+				tx.state.DropGrant(o, override) // Its team can never return.
+			}
 			tx.state.DropStaleOverrides(o, override.User)
 		}
 		described = append(described, from.DisplayName+" → "+to.DisplayName)

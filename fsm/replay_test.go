@@ -294,6 +294,11 @@ var replays = []replay{
 		"create_user", "change_grants", "create_group", "update_group", "put_access", "delete_group", "restore_loss_2",
 		"raise_level_26", "remind_restored", "keep_restored",
 	}},
+	{"replay_27_settled", false, []string{ // restored access is ended, and then restored on request
+		"raise_level_8", "create_organization", "update_organization", "put_role", "put_team", "put_team_2",
+		"create_user", "change_grants", "create_group", "update_group", "put_access", "delete_group", "restore_loss_2",
+		"raise_level_27", "end_restored_2", "restore_loss_3",
+	}},
 	{"replay_26_client_keys", true, []string{"raise_level_26", "use_client_assertion", "put_settings_6"}},
 	{"replay_26_link_batch", true, []string{
 		"raise_level_26", "create_organization", "put_connection_6", "create_user_3", "open_session_5", "delete_link_4",

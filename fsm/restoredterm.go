@@ -90,6 +90,7 @@ func (tx *txn) makeRestoredAccessManual(o *state.Organization, loss *directory.L
 		for _, grant := range grants[i] {
 			tx.addPermanentGrant(o, user, grant)
 		}
+		tx.settleMembershipsRestoredFrom(o, loss, user.Number)
 		o.RemoveMembershipsRestoredFrom(loss.Seq, user.Number)
 		tx.state.DropRestoredGrants(o, loss.Seq, user.Number, func(*directory.Grant) bool { return true })
 		items.expires = 0

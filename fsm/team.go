@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
@@ -92,6 +93,7 @@ func deleteTeam(tx *txn, o *state.Organization, d *command.DeleteTeam) (command.
 			"this team is still used by the group mappings for manual mode; remove the team from those mappings first")
 	}
 	tx.audit("team.deleted", string(d.ID), team.Name)
+	tx.settleGrants(o, slices.Collect(o.TeamGrants(d.ID))) // The loss that the deletion itself causes stays open.
 	tx.state.DeleteTeam(o, team)
 	return tx.resultForChange(team.Created), nil
 }

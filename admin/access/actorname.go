@@ -17,6 +17,10 @@ func nameActors(view *state.View, o *state.Organization, caller api.Caller, acce
 	for _, team := range access.Teams {
 		name(team.Reasons)
 	}
+	for i := range access.Dormant {
+		reason := &access.Dormant[i].Reason
+		reason.ActorName = findActorName(view, o, caller, reason.Actor)
+	}
 }
 
 // actorLists has the operation that lists each kind of actor.

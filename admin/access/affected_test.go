@@ -67,6 +67,7 @@ func countUnresolvedByEveryFact(o *state.Organization, loss *directory.Loss, now
 		user, exists := o.UserByNumber(fact.User)
 		var lost []directory.LossStep
 		switch number, canRestore := o.FindGroupForRestore(fact); {
+		case fact.Settled:
 		case !exists || !user.Active:
 			if !fact.IsMembership() && !fact.IsTeamOrRole() {
 				missing[fact.User] = true

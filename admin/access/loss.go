@@ -269,6 +269,7 @@ func toAPIAffectedUser(o *state.Organization, loss *directory.Loss, p *affectedU
 			items = append(items, api.LostThing{Kind: "group", ID: group.ID, Name: group.DisplayName, State: group.State})
 		}
 		for _, item := range items {
+			item.Settled = fact.Settled && item.State == "lost"
 			out.Lost = append(out.Lost, withLossCause(item, step))
 		}
 	}

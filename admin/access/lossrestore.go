@@ -14,8 +14,8 @@ import (
 )
 
 // RestoreLoss restores the access that users lost. Restored group memberships are stored separately from the identity
-// provider's data. Teams and roles are restored as grants. The error is KindInvalid if the request names a user
-// or group that the loss did not affect.
+// provider's data. Teams and roles are restored as grants. Settled access is restored only for users whom the
+// request names. The error is KindInvalid if the request names a user or group that the loss did not affect.
 func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRestoration) (api.LossRestored, error) {
 	o, loss, err := s.findLoss(ctx, call)
 	if err != nil {
@@ -33,9 +33,10 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 	if err != nil {
 		return api.LossRestored{}, err
 	}
+	includeSettled := len(in.Users) > 0 && hasSettledAccess(o, loss, ids) // Only the level of v0.44 knows the field.
 	var commands []command.Payload
 	for batch := range slices.Chunk(ids, directory.MaxLossBatch) {
-		commands = append(commands, &command.RestoreLoss{Loss: loss.Seq, Users: batch, Selector: part})
+		commands = append(commands, &command.RestoreLoss{Loss: loss.Seq, Users: batch, Selector: part, IncludeSettled: includeSettled})
 	}
 	after, changed, err := s.runRestore(ctx, call, commands, in.DryRun)
 	if err != nil {
@@ -52,6 +53,18 @@ func (s *Service) RestoreLoss(ctx context.Context, call api.Call, in api.LossRes
 		s.listRestoredUsers(&out, o, after, ids)
 	}
 	return out, nil
+}
+
+func hasSettledAccess(o *state.Organization, loss *directory.Loss, ids []directory.ResourceID) bool {
+	for _, id := range ids {
+		user, _ := o.User(id)
+		for fact := range o.LossFactsOf(loss.Seq, user.Number) {
+			if fact.Settled {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // runRestore proposes the commands, or applies them to a copy. It returns the resulting organization, and whether they changed it.
@@ -126,7 +139,7 @@ func (s *Service) selectUsersToRestore(
 		id := string(p.user.ID)
 		selected := slices.DeleteFunc(p.lost, func(fact directory.LossFact) bool {
 			step, _ := o.LossStep(loss.Seq, fact.Step)
-			return !part.Matches(loss, fact, step)
+			return !part.Matches(loss, fact, step) || fact.Settled && len(named) == 0
 		})
 		switch {
 		case len(named) > 0 && !wanted[id], len(selected) == 0:

@@ -82,6 +82,9 @@ func isAdministrativeRole(step directory.LossStep) bool {
 // findMissingAccess reports whether a user still lacks what they lost, and whether that includes the owner or administrator role
 // from a group. An inactive user lacks only their account.
 func (c *lossCheck) findMissingAccess(fact directory.LossFact) (isMissing, isAdministrative bool) {
+	if fact.Settled {
+		return false, false
+	}
 	if fact.IsMembership() {
 		if group := c.findGroup(fact.Group).current; group == nil || !c.o.CanRestoreMember(group, fact.User) {
 			return false, false

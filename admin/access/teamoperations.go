@@ -99,19 +99,27 @@ func findCandidateTeams(o *state.Organization, from string, reference *string) i
 	}
 }
 
-// findTeamForAdministrator returns the team that a call refers to. The error is KindForbidden unless the caller is an
-// administrator of the organization or of that team.
-func (s *Service) findTeamForAdministrator(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
+// findOrganizationForTeam returns the organization of a call that refers to a team. The error is KindForbidden unless
+// the caller is an administrator of the organization or of that team.
+func (s *Service) findOrganizationForTeam(ctx context.Context, call api.Call) (*state.Organization, error) {
 	o, err := s.Organization(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, directory.TeamID(call.ID)) {
+		return nil, directory.Errorf(directory.KindForbidden, "",
+			"only organization administrators and team administrators can do this")
+	}
+	return o, nil
+}
+
+// findTeamForAdministrator is like findOrganizationForTeam, but also returns the team.
+func (s *Service) findTeamForAdministrator(ctx context.Context, call api.Call) (*state.Organization, Team, error) {
+	o, err := s.findOrganizationForTeam(ctx, call)
 	if err != nil {
 		return nil, Team{}, err
 	}
-	id := directory.TeamID(call.ID)
-	if !call.Authority.AtLeast(api.Administrator) && !s.isTeamAdministrator(o, call.User, id) {
-		return nil, Team{}, directory.Errorf(directory.KindForbidden, "",
-			"only organization administrators and team administrators can do this")
-	}
-	team, ok := FindTeam(o, id)
+	team, ok := FindTeam(o, directory.TeamID(call.ID))
 	if !ok {
 		return nil, Team{}, ledger.NotFoundError("team", call.ID)
 	}
@@ -230,6 +238,10 @@ func (s *Service) PutTeamMember(ctx context.Context, call api.Call, in api.Given
 		User: directory.ResourceID(call.ChildID), Team: directory.TeamID(call.ID), Override: in.Override,
 		Role: directory.RoleID(cmp.Or(in.Role, string(directory.RoleMember))), Expires: toLedgerTime(in.Expires),
 	}
+	// The ledger accepts a restriction without a membership, but a caller who sends one has the wrong user or team.
+	if user, ok := o.User(grant.User); ok && in.Override && grant.Role == directory.RoleMember && !o.IsInTeam(user, grant.Team, s.now()) {
+		return api.UserAccess{}, directory.NothingToOverrideError(user.ID, grant.Team)
+	}
 	return s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Put: []command.Grant{grant}})
 }
 
@@ -252,11 +264,14 @@ func resolveUserID(o *state.Organization, name string) string {
 // RemoveTeamMember removes a user's manual membership and role override in a team. The error is KindConflict if the user
 // remains in the team through a group.
 func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
-	o, team, err := s.findTeamForAdministrator(ctx, call)
+	o, err := s.findOrganizationForTeam(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
-	membership := command.Grant{User: directory.ResourceID(call.ChildID), Team: team.ID}
+	membership := command.Grant{User: directory.ResourceID(call.ChildID), Team: directory.TeamID(call.ID)}
+	if _, exists := FindTeam(o, membership.Team); !exists && !hasOverride(o, membership.User, membership.Team) {
+		return api.None{}, ledger.NotFoundError("team", call.ID)
+	}
 	override := membership
 	override.Override = true
 	after, err := s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Drop: []command.Grant{membership, override}})
@@ -264,7 +279,7 @@ func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.Non
 		return api.None{}, err
 	}
 	for _, t := range after.Teams {
-		if t.ID != string(team.ID) {
+		if t.ID != call.ID {
 			continue
 		}
 		for _, reason := range t.Reasons {
@@ -281,6 +296,15 @@ func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.Non
 		}
 	}
 	return api.None{}, nil
+}
+
+// hasOverride reports whether a user has an override in a team, which may have disappeared with its group.
+func hasOverride(o *state.Organization, id directory.ResourceID, team directory.TeamID) bool {
+	user, ok := o.User(id)
+	if ok {
+		_, ok = o.Grant(&directory.Grant{User: user.Number, Team: team, Override: true})
+	}
+	return ok
 }
 
 func (s *Service) changeGrants(

@@ -2,6 +2,8 @@ package access
 
 import (
 	"context"
+	"iter"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,6 +27,7 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 	}
 	found := o.DeriveAccess(user, s.now())
 	out := ToAPIUserAccess(o, user, &found)
+	out.Dormant = findDormantOverrides(o, o, user, s.now())
 	nameActors(view, o, call.Caller, &out)
 	return out, nil
 }
@@ -34,6 +37,77 @@ func ToAPIUserAccess(o *state.Organization, user *directory.User, derived *direc
 	out := newAccessRenderer(o).toAPIAccess(derived)
 	out.WithoutTeam = findGroupsExcludedByFilter(o, user)
 	return out
+}
+
+// StoredAccess returns the access that a user has, or would have after a restore and a reactivation.
+func (s *Service) StoredAccess(view *state.View, o *state.Organization, caller api.Caller, user *directory.User) api.UserAccess {
+	active := *user
+	active.Active = true
+	var facts directory.Facts = o
+	if deleted, ok := o.DeletedUser(user.ID); ok {
+		facts = afterRestore{o, deleted}
+	}
+	found := directory.Derive(o.Rules(), facts, &active, s.now())
+	out := ToAPIUserAccess(o, &active, &found)
+	out.Dormant = findDormantOverrides(o, facts, user, s.now())
+	nameActors(view, o, caller, &out)
+	return out
+}
+
+// afterRestore adds the memberships that a deleted user would get back.
+type afterRestore struct {
+	*state.Organization
+	deleted *directory.DeletedUser
+}
+
+func (f afterRestore) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
+	var all []directory.Membership
+	for _, number := range f.deleted.Groups {
+		if group, ok := f.GroupByNumber(number); ok && f.CanRejoin(group, user) {
+			all = append(all, directory.Membership{Group: group})
+		}
+	}
+	return slices.Values(slices.AppendSeq(all, f.Organization.MembershipsOf(user)))
+}
+
+// findDormantOverrides returns a user's overrides in teams that the user would not be in even if active.
+func findDormantOverrides(
+	o *state.Organization, facts directory.Facts, user *directory.User, now directory.Time,
+) (dormant []api.DormantOverride) {
+	if !o.HasOverrides() {
+		return nil
+	}
+	active := *user
+	active.Active = true
+	teams := directory.Derive(o.Rules(), facts, &active, now).Teams
+	for grant := range o.GrantsOf(user.Number) {
+		isInTeam := slices.ContainsFunc(teams, func(t directory.TeamAccess) bool { return t.ID == grant.Team })
+		if !grant.Override || grant.Expired(now) || isInTeam {
+			continue
+		}
+		dormant = append(dormant, api.DormantOverride{
+			Team: string(grant.Team), Name: findLastTeamName(o, grant.Team),
+			Reason: api.Reason{
+				Kind: string(directory.ReasonOverride), Role: string(grant.Role),
+				Since: grant.Created.UTCOrNil(), Actor: grant.Actor, Expires: grant.Expires.UTCOrNil(),
+			},
+		})
+	}
+	return dormant
+}
+
+// findLastTeamName also knows the team of a deleted group, which returns if the identity provider recreates the group.
+func findLastTeamName(o *state.Organization, id directory.TeamID) string {
+	name := o.TeamName(id)
+	if name != "" {
+		return name
+	}
+	for former := range o.FormerGroups() {
+		if former.Group.Team == id {
+			name = former.Group.DisplayName
+		}
+	}
+	return name
 }
 
 // findGroupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.

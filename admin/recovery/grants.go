@@ -6,6 +6,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 )
 
 // restoreGrants restores manual team memberships and role assignments. It never lowers a role or makes an assignment
@@ -32,7 +33,7 @@ func (p *planner) restoreGrants() {
 }
 
 // removeGrants removes the grants that were assigned since the backup. Role overrides are removed first, because
-// removing a team membership also ends its override.
+// removing a team membership can also end its override.
 func (p *planner) removeGrants() {
 	for user := range p.now.AllUsers() {
 		for _, grant := range slices.Backward(slices.Collect(p.now.GrantsOf(user.Number))) {
@@ -85,9 +86,13 @@ func grantExceeds(a, b *directory.Grant) bool {
 }
 
 func (p *planner) putGrant(change string, user *directory.User, grant *directory.Grant, widens bool) {
-	s := newGrantStep(change, p.then, user, grant, &command.ChangeGrants{
-		Put: []command.Grant{toCommandGrant(user, grant)}, KeepSenders: p.hasSender(user),
-	})
+	put := []command.Grant{toCommandGrant(user, grant)}
+	// A manual role ends a restriction that it contradicts. That is a step of its own, so the command repeats it.
+	override, ok := p.findGrant(p.now, user, &directory.Grant{Team: grant.Team, Override: true}, false)
+	if ok && override.IsRestriction() && !grant.Override && p.now.region.Level() >= levels.V0_44 {
+		put = append(put, toCommandGrant(user, override))
+	}
+	s := newGrantStep(change, p.then, user, grant, &command.ChangeGrants{Put: put, KeepSenders: p.hasSender(user)})
 	s.WidensAccess = widens
 	p.applyStep(s)
 }

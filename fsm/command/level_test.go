@@ -28,6 +28,10 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_42
 		case slices.Contains(authorSamples, p):
 			want = levels.V0_44
+		case p == settledSamples[0]:
+			want = levels.V0_5
+		case p == settledSamples[1]:
+			want = levels.V0_44
 		case p == changedGroupIDSample:
 			want = levels.First
 		case slices.Contains(holderSamples, p), slices.Contains(restoredSamples, p), slices.Contains(movedTeamSamples, p):

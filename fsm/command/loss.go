@@ -12,6 +12,8 @@ type RestoreLoss struct {
 	Loss     uint64
 	Users    []directory.ResourceID
 	Selector directory.LossSelector
+	// IncludeSettled also restores the access that somebody ended on purpose after an earlier restore.
+	IncludeSettled bool
 }
 
 func (*RestoreLoss) Kind() Kind { return KindRestoreLoss }
@@ -22,6 +24,7 @@ func (r *RestoreLoss) fields(f wire.Fields) {
 		wire.UintList(f, &r.Selector.Groups)
 		wire.Int(f, &r.Selector.From)
 		wire.Int(f, &r.Selector.Until)
+		f.Later(levels.V0_44, func(f wire.Fields) { f.Bool(&r.IncludeSettled) })
 	})
 }
 

@@ -239,7 +239,7 @@ func allSamples() []command.Payload {
 		level22Samples, raiseSamples, level24Samples, reusedRecordSamples, level25Samples, certificateSamples,
 		signInDetailsSamples, streamSamples, replacementSamples, assertionSamples, holderSamples, googleLeavingSamples,
 		deletionSamples, []command.Payload{subdomainSample, domainChangeSample},
-		restoredSamples, []command.Payload{oauthStreamSample, skipSample},
+		restoredSamples, settledSamples, []command.Payload{oauthStreamSample, skipSample},
 		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample},
 		movedTeamSamples, scimUserGroupSamples, profileSamples, profileUserSamples, []command.Payload{invitedNamesSample},
 		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample},

@@ -9,7 +9,7 @@ type Grant struct {
 	User         Number
 	Team         TeamID // empty for a role in the organization
 	// Override means that the grant only raises or lowers the user's role in the team. It does not make the user a
-	// member, and it ends when the user is no longer in the team, unless HeldFor is set.
+	// member. An override that raises the role ends when the user is no longer in the team, unless HeldFor is set.
 	Override bool
 	Role     RoleID
 	Expires  Time // 0 means never
@@ -29,6 +29,9 @@ type Grant struct {
 // Expired reports whether the grant has expired as of the given time.
 func (g *Grant) Expired(now Time) bool { return g.Expires != 0 && now >= g.Expires }
 
+// IsRestriction reports whether the grant is an override that keeps its user an ordinary member.
+func (g *Grant) IsRestriction() bool { return g.Override && g.Role == RoleMember }
+
 // IsTemporaryRestore reports whether the grant was restored from a loss and will expire. From v0.43 on, all restored grants do.
 func (g *Grant) IsTemporaryRestore() bool { return g.Loss != 0 && g.Expires != 0 }
 
@@ -44,6 +47,11 @@ func (g *Grant) Validate() error {
 		return Errorf(KindInvalid, "role", "every user already has the member role; specify a different role")
 	}
 	return nil
+}
+
+// NothingToOverrideError returns the refusal of an override for a user who is not in the team.
+func NothingToOverrideError(user ResourceID, team TeamID) *Error {
+	return Errorf(KindConflict, "override", "user %s is not a member of team %s, so there is no role to override", user, team)
 }
 
 // Limits on an organization's manual grants.

@@ -32,6 +32,8 @@ type LossFact struct {
 	User  Number
 	Group Number // a group number, or one of the constants below
 	Step  uint32 // number of the LossStep; 0 if it was not recorded
+	// Settled means that the access was restored, and that somebody then ended it on purpose.
+	Settled bool
 }
 
 // Special values of LossFact.Group, used when something other than a group membership was lost. They cannot collide

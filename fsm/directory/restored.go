@@ -22,6 +22,8 @@ type LostGrant struct {
 	Loss uint64
 	// Ended is set on an override that ended, or lost its effect, because the user left the team.
 	Ended bool
+	// Stayed is set on an override that only lost its effect, and was to stay until somebody removed it.
+	Stayed bool
 	Grant
 }
 

@@ -97,4 +97,5 @@ func LostGrant(f wire.Fields, g *directory.LostGrant) {
 	wire.Uint(f, &g.Loss)
 	f.Bool(&g.Ended)
 	f.Nested(func(f wire.Fields) { Grant(f, &g.Grant) })
+	f.Later(levels.V0_44, func(f wire.Fields) { f.Bool(&g.Stayed) })
 }

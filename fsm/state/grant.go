@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
 )
@@ -95,7 +96,7 @@ func (s *State) dropGrant(o *Organization, grant *directory.Grant) {
 }
 
 // DropGrant removes a grant. It also removes the team's stored record if that record is no longer needed. If the user
-// is no longer in the team, the caller must remove the user's override.
+// is no longer in the team, the caller must call DropStaleOverrides.
 func (s *State) DropGrant(o *Organization, grant *directory.Grant) {
 	s.dropGrant(o, grant)
 	if !grant.Override {
@@ -120,9 +121,19 @@ func (o *Organization) overridesOf(user directory.Number) []*directory.Grant {
 		func(g *directory.Grant) bool { return g.User == user }))
 }
 
-// DropStaleOverrides removes a user's role overrides for teams that the user has left, unless they are held.
+// OutlastsMembership reports whether a grant is an override that stays while its user is out of the team. If a
+// restriction ended with the membership, a group that is emptied and filled again would give the higher role back.
+func (s *State) OutlastsMembership(grant *directory.Grant) bool {
+	return grant.IsRestriction() && s.level >= levels.V0_44
+}
+
+// DropStaleOverrides removes a user's role overrides for teams that the user has left, unless they are held or outlast
+// the membership.
 func (s *State) DropStaleOverrides(o *Organization, number directory.Number) {
 	for _, override := range o.overridesOf(number) {
+		if s.OutlastsMembership(override) {
+			continue
+		}
 		if user, ok := o.UserByNumber(number); ok && override.HeldFor == "" && !o.IsInTeam(user, override.Team, s.at) {
 			s.dropGrant(o, override)
 		}

@@ -144,6 +144,22 @@ func (o *Organization) AddLossFact(loss *directory.Loss, fact directory.LossFact
 	}
 }
 
+// SettleLosses marks those of a user's facts, in any loss, that the function selects.
+func (o *Organization) SettleLosses(user directory.Number, selects func(loss uint64, fact directory.LossFact) bool) {
+	var rows []lossFact
+	for loss := range o.Losses() {
+		for fact := range o.LossFactsOf(loss.Seq, user) {
+			if !fact.Settled && selects(loss.Seq, fact) {
+				fact.Settled = true
+				rows = append(rows, lossFact{loss.Seq, fact})
+			}
+		}
+	}
+	for _, row := range rows {
+		tree.Set(&o.losses.facts, row)
+	}
+}
+
 // HasRoomForLosses reports whether the given numbers of steps and facts can be added without evicting others.
 func (o *Organization) HasRoomForLosses(steps, facts int) bool {
 	return o.losses.steps.Len()+steps <= directory.MaxLossSteps && o.losses.facts.Len()+facts <= directory.MaxLossFacts

@@ -18,11 +18,15 @@ type lossFrame struct {
 	users, groups []directory.Number
 	stepNumbers   []uint32 // step number of each fact
 	steps         []directory.LossStep
+	settled       []uint32 // positions of the settled facts, in ascending order
 }
 
 func newLossFrame(o *Organization, loss *directory.Loss) *lossFrame {
 	frame := &lossFrame{Loss: *loss}
 	for fact := range o.LossFacts(loss.Seq, 0) {
+		if fact.Settled {
+			frame.settled = append(frame.settled, uint32(len(frame.users)))
+		}
 		frame.users, frame.groups, frame.stepNumbers = append(frame.users, fact.User), append(frame.groups,
 			fact.Group), append(frame.stepNumbers, fact.Step)
 	}
@@ -52,7 +56,10 @@ func lossFields(f wire.Fields, l *lossFrame) {
 		wire.Uint(f, &l.Steps)
 		wire.UintList(f, &l.stepNumbers)
 		wire.List(f, &l.steps, lossStepFields)
-		f.Later(levels.V0_43, func(f wire.Fields) { wire.Int(f, &l.RemindedUntil) })
+		f.Later(levels.V0_43, func(f wire.Fields) {
+			wire.Int(f, &l.RemindedUntil)
+			f.Later(levels.V0_44, func(f wire.Fields) { wire.UintList(f, &l.settled) })
+		})
 	})
 }
 
@@ -78,6 +85,7 @@ func (l *lossFrame) addTo(o *Organization) {
 	people := make(map[uint32]int)
 	for i, user := range l.users {
 		fact := directory.LossFact{User: user, Group: l.groups[i]}
+		_, fact.Settled = slices.BinarySearch(l.settled, uint32(i))
 		if len(l.stepNumbers) > 0 {
 			fact.Step = l.stepNumbers[i]
 			people[fact.Step]++

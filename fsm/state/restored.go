@@ -204,8 +204,10 @@ func (s *State) deleteRestoredTeamIfUnused(o *Organization, dropped *directory.G
 	if s.level >= levels.V0_41 && !o.access.rules.HasAutoTeam(group) && team.Created != dropped.Created {
 		return
 	}
-	for range o.TeamGrants(id) {
-		return
+	for grant := range o.TeamGrants(id) {
+		if !s.OutlastsMembership(grant) {
+			return
+		}
 	}
 	o.removeTeam(team)
 }

@@ -139,7 +139,7 @@ func (o *Organization) HasHeldOverrides(id directory.ConnectionID, user director
 	return slices.ContainsFunc(o.overridesOf(user), func(override *directory.Grant) bool { return override.HeldFor == id })
 }
 
-// ReleaseOverrides stops holding a user's overrides for a connection. They end unless the user is in their team.
+// ReleaseOverrides stops holding a user's overrides for a connection. It drops those that are then stale.
 func (s *State) ReleaseOverrides(o *Organization, id directory.ConnectionID, user directory.Number) {
 	if !o.HasHeldOverrides(id, user) {
 		return

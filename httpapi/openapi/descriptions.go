@@ -152,6 +152,7 @@ var schemaDescriptions = map[string]string{
 	"GroupRole":                 "A mapping that gives a group's members a role in the organization.",
 	"Groups":                    "A page of the groups that an organization's identity provider has sent.",
 	"GroupTeam":                 "A mapping that adds a group's members to a team.",
+	"DormantOverride":           "A role override in a team that its user is not in.",
 	"GroupWithoutTeam":          "A group that has no team because it does not match the group filter.",
 	"Guard":                     "Thresholds for the alert that is sent when many users lose access. The owners and the operator receive an email if both thresholds are exceeded within the time window. Losing an account or a group membership counts as losing access. The alert does not block any changes, but you can restore the lost access.",
 	"Handover":                  "The options for handing directory sync over to a new identity provider.",

@@ -192,6 +192,14 @@ type UserAccess struct {
 	Teams   []UserInTeam `json:"teams" doc:"The teams that the user belongs to, through groups or manual assignments."`
 
 	WithoutTeam []GroupWithoutTeam `json:"groups_without_team,omitempty" label:"-" doc:"The user's groups that have no team because they do not match the filter."`
+	Dormant     []DormantOverride  `json:"dormant_overrides,omitempty" label:"-" doc:"The user's role overrides in teams that the user is not in. They grant nothing."`
+}
+
+// DormantOverride is a role override in a team that its user is not in.
+type DormantOverride struct {
+	Team   string `json:"team_id" doc:"The ID to pass to removeTeamMember, which removes the override."`
+	Name   string `json:"team_name,omitempty" doc:"The name of the team. Omitted if it is no longer known."`
+	Reason Reason `json:"why" doc:"The override's role, who set it, and when it expires."`
 }
 
 // ExplanationQuery selects the role or team to explain.

@@ -6,7 +6,7 @@ import "time"
 type LossOperations struct {
 	ListLosses         Operation[LossQuery, Losses]             `call:"GET /organizations/:id/losses" may:"owner teams:read" doc:"List the records of lost access, newest first" more:"A loss is a record of access that users have lost. It covers group memberships and accounts that the identity provider removed or deactivated. It also covers teams and roles, regardless of who removed them. Changes by the same actor (the identity provider or one user) are grouped into one loss if they are less than ten minutes apart. A loss spans at most one hour and is kept for 30 days."`
 	GetLoss            Operation[Paging, LossWithPeople]        `call:"GET /organizations/:id/losses/:loss" may:"owner teams:read" doc:"Get the details of a loss, including who lost which access and why"`
-	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"slow refuses=409" more:"Restored group memberships are marked as restored and do not appear in SCIM responses. Teams and roles are restored as assignments. Role overrides that ended with the loss return as ordinary overrides, which last while the user is in the team. Restored access ends after 30 days, or earlier when a group grants the same access again. A restored membership also ends when a SCIM PATCH removes that user from that group. Deactivated users are not reactivated, and deleted users must be restored individually."`
+	RestoreLoss        Operation[LossRestoration, LossRestored] `call:"POST /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Restore all or part of the access that users lost" is:"slow refuses=409" more:"Restored group memberships are marked as restored and do not appear in SCIM responses. Teams and roles are restored as assignments. Role overrides that ended with the loss return as ordinary overrides. Restored access ends after 30 days, or earlier when a group grants the same access again. A restored membership also ends when a SCIM PATCH removes that user from that group. Deactivated users are not reactivated, and deleted users must be restored individually."`
 	EndLossRestoration Operation[RestorationEnd, None]          `call:"DELETE /organizations/:id/losses/:loss/restore" may:"owner teams:write" doc:"Remove the access that was restored from a loss record"`
 
 	ExtendLossRestoration     Operation[RestoredUsers, RestorationKept] `call:"POST /organizations/:id/losses/:loss/restore/extend" may:"owner teams:write" doc:"Let restored access last for 30 days from now" more:"Users who are deactivated or deleted are skipped."`
@@ -90,6 +90,7 @@ type LostThing struct {
 	Name    string     `json:"name,omitempty" doc:"The name of the group or team. Omitted for an account or an organization role."`
 	Role    string     `json:"role,omitempty" doc:"The role in the team or organization."`
 	State   string     `json:"now" is:"enum=lost|restored|returned" doc:"The current state of the access. The state is \"restored\" if an owner restored the access, or \"returned\" if the user regained it in another way."`
+	Settled bool       `json:"settled,omitempty" doc:"Whether the access was restored, and somebody then ended it on purpose. It is restored again only for a user whom the request names."`
 	At      *time.Time `json:"at,omitempty" doc:"When the access was lost. Omitted for losses that v0.5 recorded."`
 	Actor   string     `json:"actor,omitempty" label:"by" doc:"Who took the access away, in the format used by the audit log."`
 	Request string     `json:"request_id,omitempty" label:"request" doc:"The ID of the identity provider request that caused the loss."`
@@ -105,7 +106,7 @@ type LostGroup struct {
 
 // LossRestoration selects which lost access to restore. Only access that matches all filters is restored.
 type LossRestoration struct {
-	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users whose access should be restored. If empty, all affected users are included."`
+	Users  []string   `json:"users" is:"items=1000 length=128 text=word" doc:"The IDs of the users whose access should be restored. If empty, all affected users are included, and settled access is skipped."`
 	Groups []string   `json:"groups" is:"items=100 length=200 text=name" doc:"Only restore access that was lost through these groups. Specify each group by its ID, its current name or a former name."`
 	Since  *time.Time `json:"since" doc:"Only restore access that was lost at or after this time."`
 	Until  *time.Time `json:"until" doc:"Only restore access that was lost at or before this time."`

@@ -11,7 +11,7 @@ type TeamOperations struct {
 	DeleteTeam       Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team" may:"administrator teams:write" doc:"Delete a manually created team" is:"refuses=409" more:"Fails if any group is mapped to the team."`
 	ListTeamMembers  Operation[UserSearch, TeamMembers] `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members and why each one belongs to the team"`
 	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's team role" is:"refuses=409"`
-	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or team role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group."`
+	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or team role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group. Also removes a dormant override, even if its team no longer exists."`
 }
 
 // TeamFields holds the editable fields of a team.
@@ -67,7 +67,7 @@ type TeamMembers struct {
 // Given is a request to manually assign a role in a team.
 type Given struct {
 	Role     string     `json:"role" is:"length=63 text=slug" flag:"role" usage:"role in the team: member or administrator" doc:"The user's role in the team: member or administrator. Defaults to member."`
-	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one, for as long as the user is in the team" doc:"Whether this role overrides the user's other roles in the team, even higher ones. The override lasts only while the user also belongs to the team through another source, such as a group."`
+	Override bool       `json:"override" flag:"override" usage:"apply this role even if group mappings grant a higher one" doc:"Whether this role overrides the user's other roles in the team, even higher ones. The user must belong to the team through another source, such as a group. An override to administrator ends with that membership. An override to member stays until it is removed, expires, or the user is manually made an administrator."`
 	Expires  *time.Time `json:"expires_at,omitempty" flag:"expires" usage:"time until the assignment expires, such as 30d" doc:"When the assignment expires. If omitted, it never expires."`
 }
 

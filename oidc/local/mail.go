@@ -172,7 +172,7 @@ func (a *account) invitationFacts(l *ui.Language) []mail.Fact {
 		switch {
 		case grant.Team == "" && grant.Role.Rank() > role.Rank():
 			role = grant.Role
-		case grant.Team == "":
+		case grant.Team == "", grant.Override:
 		case len(teams) == maxTeams:
 			teams = append(teams, "…")
 		case len(teams) < maxTeams && grant.Role == directory.RoleMember:

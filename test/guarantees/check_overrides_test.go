@@ -29,8 +29,52 @@ var overrideOperations = []string{
 	do.PutTeamMember.Spec.ID, do.RemoveTeamMember.Spec.ID, do.RecoverOrganization.Spec.ID, do.ConvertUsers.Spec.ID,
 }
 
-// checkOverrides checks that an override lasts for as long as its user is in the team. A change of the connection ends
-// memberships until the next sign-in, which must not count as leaving the team.
+// findRestrictions returns the overrides to member, whether or not their users are in the teams.
+func (o *observation) findRestrictions() map[membership]bool {
+	found := map[membership]bool{}
+	for m, role := range o.findOverrides() {
+		if role == "member" {
+			found[m] = true
+		}
+	}
+	for user, access := range o.access {
+		if !strings.Contains(string(access), `"dormant_overrides"`) {
+			continue
+		}
+		for _, dormant := range (response{body: access}).decodeJSON().getObjects("dormant_overrides") {
+			if dormant.getObject("why").getString("role") == "member" {
+				found[membership{user, dormant.getString("team_id")}] = true
+			}
+		}
+	}
+	return found
+}
+
+// restrictionOperations lists the operations with which somebody removes or contradicts an override to member, or replaces
+// its team.
+var restrictionOperations = []string{
+	do.PutTeamMember.Spec.ID, do.RemoveTeamMember.Spec.ID, do.DeleteTeam.Spec.ID, do.RecoverOrganization.Spec.ID,
+	do.MoveGroups.Spec.ID,
+}
+
+// checkRestrictingOverrides checks that an override to member stays, and is shown, wherever its user goes.
+func (t *transition) checkRestrictingOverrides() {
+	if t.before == t.after || t.wasDeleted || slices.Contains(restrictionOperations, t.action.operation) {
+		return
+	}
+	current := t.after.findRestrictions()
+	for m := range t.before.findRestrictions() {
+		switch isVisible := t.after.findResource("user", m.user).getBool("active"); {
+		case isVisible && !current[m]:
+			t.fail(signInGroups, "an override to member has ended although nobody removed it", "%s in %s", m.user, m.team)
+		case isVisible && t.before.isInTeam(m) && !t.after.isInTeam(m):
+			t.succeeded["override without a membership"]++
+		}
+	}
+}
+
+// checkOverrides checks that an override lasts for as long as its user is in the team, and that one to administrator lasts no
+// longer. A change of the connection ends memberships until the next sign-in, which must not count as leaving the team.
 func (t *transition) checkOverrides() {
 	current := t.after.findOverrides()
 	changesConnection := strings.Contains(t.action.operation, "Connection")
@@ -50,7 +94,7 @@ func (t *transition) checkOverrides() {
 			t.endedOverrides[m] = wasInTeam // Only an override that restricts its user waits for the setting to return.
 			delete(t.overrides, m)
 		case t.signIn != nil && t.signIn.user == m.user && t.knowsGroupsOfSignIn():
-			t.endedOverrides[m] = wasInTeam && t.signIn.sent.groups != nil
+			t.endedOverrides[m] = wasInTeam && t.signIn.sent.groups != nil && role != "member"
 			delete(t.overrides, m)
 		case t.signIn == nil && (!changesConnection || t.action.operation == do.DeleteConnection.Spec.ID):
 			delete(t.overrides, m) // The model does not follow the override through other changes.

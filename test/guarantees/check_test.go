@@ -152,6 +152,7 @@ func (w *world) checkGuarantees(a *action) {
 		t.checkSignInPolicy()
 		t.checkSignInGroups()
 		t.checkOverrides()
+		t.checkRestrictingOverrides()
 		t.checkGroupTeams()
 		t.checkRestoredAccess()
 		o.deletedWithoutCopy = false

@@ -267,7 +267,7 @@ var otherOperations = []string{
 	"takeover of an invited user", "return by SCIM", "inherited block", "twin of a leaver", "answer about a twin", "SCIM request for a restricted user",
 	"sign-in at a replaced provider", "rejection of an outdated request", "restore of a deleted connection", "tested switch",
 	"override after a change of the connection", "refresh", "refresh after the session", "change after a preparation",
-	"restore of an override", "removal of a restored member",
+	"restore of an override", "override without a membership", "removal of a restored member",
 	vouchedLeaver,
 	"user in another domain", "subdomain that ends with its parent",
 	"kept team", "imported membership", "import of a group after a sign-in",

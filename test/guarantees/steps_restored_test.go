@@ -3,6 +3,7 @@ package guarantees
 import (
 	"net/http"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 )
@@ -133,9 +134,29 @@ func (sc *stepContext) endRestoredAccess(loss string) {
 	}
 	sc.checkNothingIsRestored(loss, user)
 	after := sc.now.findRestoredAccess()
+	var ended []restoredItem
 	for item := range before.findRestoredAccess() {
-		if _, stays := after[item]; !stays && (item.loss != loss || user != "" && item.user != user) {
+		if _, stays := after[item]; stays {
+			continue
+		}
+		if ended = append(ended, item); item.loss != loss || user != "" && item.user != user {
 			sc.fail(restoredAccess, "other restored access has ended too", "%v", item)
+		}
+	}
+	sc.checkSettled(loss, ended)
+}
+
+// checkSettled restores a loss for everybody, and checks that this skips the access that was ended on purpose.
+func (sc *stepContext) checkSettled(loss string, ended []restoredItem) {
+	before := sc.now.findRestoredAccess()
+	sc.newSubstep().withActor(operator).previewAndRestoreLoss(loss, object{})
+	for item := range sc.now.findRestoredAccess() {
+		_, isOld := before[item]
+		isSame := func(e restoredItem) bool {
+			return e.user == item.user && e.group == item.group && (e.group != "" || e.team == item.team && e.role == item.role)
+		}
+		if !isOld && slices.ContainsFunc(ended, isSame) {
+			sc.fail(restoredAccess, "a restore for everybody gave back access that was ended on purpose", "%v", item)
 		}
 	}
 }
@@ -195,6 +216,7 @@ func (sc *stepContext) removeRestoredMember(loss string) {
 	if sc.succeeded["removal of a restored member"]++; isMember() {
 		sc.fail(restoredAccess, "a restored membership outlasts the user's removal", "%v", member)
 	}
+	sc.checkSettled(loss, []restoredItem{member})
 }
 
 func TestRestoredAccess_isExactAndEnds(t *testing.T) {
@@ -215,9 +237,7 @@ func TestRestoredAccess_isExactAndEnds(t *testing.T) {
 					t.Fatalf("Finn's access was not restored: %s", sc.now.access[sc.pickUserOf(finn).id()])
 				}
 				end(sc.newSubstep().withActor(operator), loss)
-				if left := sc.now.findRestoredAccess(); len(left) > 0 {
-					t.Errorf("still restored: %v", left)
-				}
+				sc.checkNothingIsRestored(loss, sc.pickUserOf(finn).id())
 			})
 		})
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -49,6 +50,10 @@ func newUserAccessTable(access *api.UserAccess) table {
 	}
 	for _, team := range access.Teams {
 		addRows("team "+team.Name, team.Role, team.Reasons)
+	}
+	for _, override := range access.Dormant {
+		// The command "team remove" needs the ID of a team that has disappeared.
+		addRows(fmt.Sprintf("not in team %s (%s)", cmp.Or(override.Name, "without a name"), override.Team), "", []api.Reason{override.Reason})
 	}
 	for _, group := range access.WithoutTeam {
 		s.rows = append(s.rows, []string{"no team", "", describeExcludedGroup(&group)})

@@ -86,7 +86,9 @@ func describeLostAccess(item *api.LostThing) string {
 	case "role":
 		desc = "role " + item.Role
 	}
-	if item.State != "lost" {
+	if item.Settled {
+		desc += " (settled)"
+	} else if item.State != "lost" {
 		desc += " (" + item.State + ")"
 	}
 	return desc
@@ -102,7 +104,7 @@ func newLossRestoreCommand(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "restore ORGANIZATION LOSS-ID [ID|NAME|EMAIL...]",
 		Short:   "Restore lost access for all affected users, or only for the specified ones",
-		Long:    "Restored access applies in addition to that from the identity provider, and role overrides that ended with the loss\nreturn as ordinary overrides. Restored access ends after 30 days, when a group grants it again, or with\n'domicile loss end'. A restored group membership also ends when the identity provider removes the user from the group.\nDeactivated users are not reactivated. To restore deleted users, run 'domicile user restore'.",
+		Long:    "Restored access applies in addition to that from the identity provider, and role overrides that ended with the loss\nreturn as ordinary overrides. Restored access ends after 30 days, when a group grants it again, or with\n'domicile loss end'. A restored group membership also ends when the identity provider removes the user from the group.\nAccess that somebody ended in one of these two ways is restored again only for users whom you name.\nDeactivated users are not reactivated. To restore deleted users, run 'domicile user restore'.",
 		Example: "domicile loss restore acme 4711 ada@acme.example\ndomicile loss restore acme 4711 --group IT --since '2026-12-22 20:14:03Z'",
 		Args:    ValidateArgs(cobra.MinimumNArgs(2)),
 	}

@@ -3,6 +3,7 @@ package console_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"sync/atomic"
@@ -144,4 +145,54 @@ func TestRestoredAccess_onlyRestoringHasTheTimeoutOfSlowOperations(t *testing.T)
 	if restore, end := timeLeftFor("restore-all"), timeLeftFor("end"); restore < api.SlowTimeout/2 || end > time.Minute {
 		t.Errorf("restoring had %s, and ending had %s", restore, end)
 	}
+}
+
+func TestRestoredAccess_thatWasEndedOnPurposeIsSettled(t *testing.T) {
+	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	var users []string
+	for _, name := range []string{"dan", "eve", "fay", "gus", "hal"} {
+		users = append(users, f.ProvisionUser(name))
+	}
+	putSCIMGroup(f, "Sales", users...)
+	l := &salesLoss{OrgFixture: f, group: f.Params["group Sales"]}
+	l.MustSendSCIM("PUT", "/Groups/"+l.group, l.sales(false))
+	unresolved := func() []api.Loss {
+		return regiontest.FetchJSON[api.Losses](l.Env, regiontest.AdminRequest{Method: "GET", Path: l.Path + "/losses?unresolved=true"}).Losses
+	}
+	page, dan, eve := "/restore/"+unresolved()[0].ID, users[0], users[1]
+	l.confirm(t, page, url.Values{"do": {"restore-all"}})
+	l.confirm(t, page, url.Values{"do": {"end"}, "users": {dan}})
+	l.MustSendSCIM("PATCH", "/Groups/"+l.group+"?attributes=id", `{"schemas":["urn:ietf:params:scim:api:messages:2.0:PatchOp"],`+
+		`"Operations":[{"op":"remove","path":"members","value":[{"value":"`+eve+`"}]}]}`)
+	if left := unresolved(); len(left) > 0 {
+		t.Errorf("the overview still lists %+v", left)
+	}
+	regiontest.WantMainText(t, l.OpenPage(page), "Sales · ended on purpose", "only for users whom you select")
+
+	l.SubmitAsOwner(page, url.Values{"do": {"restore-all"}, "sure": {"true"}})
+	if len(l.teamsOf(dan))+len(l.teamsOf(eve)) > 0 {
+		t.Errorf("Dan has %v and Eve has %v", l.teamsOf(dan), l.teamsOf(eve))
+	}
+	l.confirm(t, page, url.Values{"do": {"restore"}, "users": {dan}}, "dan: Member in the team Sales")
+	if len(l.teamsOf(dan)) != 1 || len(l.teamsOf(eve)) != 0 {
+		t.Errorf("Dan has %v and Eve has %v", l.teamsOf(dan), l.teamsOf(eve))
+	}
+}
+
+func TestUserPage_listsAndRemovesAnOverrideInATeamThatIsGone(t *testing.T) {
+	l := newSalesLoss(t)
+	l.MustSendSCIM("PUT", "/Groups/"+l.group, l.sales(true))
+	team, page := l.teamsOf(l.sam)[0].ID, "/people/"+l.sam
+	member := l.Path + "/teams/" + team + "/members/" + l.sam
+	override := regiontest.AdminRequest{Method: "PUT", Path: member, Body: `{"role":"member","override":true}`}
+	l.Env.MustDo(http.StatusOK, override)
+	regiontest.WantMainText(t, l.OpenPage(page), "!Role overrides in other teams")
+	l.MustSendSCIM("PUT", "/Groups/"+l.group, l.sales(false))
+	l.Env.MustDo(http.StatusConflict, override)
+	l.MustSendSCIM("DELETE", "/Groups/"+l.group, "")
+	regiontest.WantMainText(t, l.OpenPage(page), "Not in any team.", "Role overrides in other teams", "Sales Member set manually")
+
+	l.confirm(t, page, url.Values{"do": {"end-override"}, "team": {team}}, "their groups decide their role")
+	regiontest.WantMainText(t, l.OpenPage(page), "!Role overrides in other teams")
+	l.Env.MustDo(http.StatusNotFound, regiontest.AdminRequest{Method: "DELETE", Path: member})
 }

@@ -407,7 +407,7 @@ func TestOverride_survivesChangesOfTheConnection(t *testing.T) {
 	}
 }
 
-func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
+func TestOverrideToAdministrator_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*groupOrg){
 		"other groups": func(o *groupOrg) { o.signIn("ann", "Sales") },
@@ -417,7 +417,7 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 			o.signIn("ann")
 		},
 		"absent claim after her own sign-in": func(o *groupOrg) {
-			o.wantRoleAfterSignIn("member")
+			o.wantRoleAfterSignIn("administrator")
 			o.signIn("ann")
 		},
 		"expiry": func(o *groupOrg) { advance(o.SAMLOrg, 3*time.Hour) },
@@ -425,11 +425,11 @@ func TestOverride_endsWhenASignInOmitsTheGroupOrItExpires(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newGroupOrg(t, "saml")
-			o.overrideAnn("member", `,"expires_at":"`+o.Ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
+			o.overrideAnn("administrator", `,"expires_at":"`+o.Ledger.Now().Add(2*time.Hour).Format(time.RFC3339)+`"`)
 			o.claim = "memberOf"
 			o.configure(`"groups":{"claim":"memberOf"}`)
 			end(o)
-			o.wantRoleAfterSignIn("administrator")
+			o.wantRoleAfterSignIn("member")
 		})
 	}
 }
@@ -475,7 +475,7 @@ func TestOverride_isNotHeldIfNoSignInCanEndIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := newGroupOrg(t, "saml")
-			ann := o.overrideAnn("member", "")
+			ann := o.overrideAnn("administrator", "")
 			o.configure(`"groups":{"claim":"memberOf"}`)
 			held := o.State().HasOverrides()
 			if end(o, ann); !held || o.State().HasOverrides() {

@@ -24,3 +24,12 @@ func TestOverride_thatIsHeldDoesNotReplaceTheRoleOfANewMember(t *testing.T) {
 		})
 	}
 }
+
+func TestOverrideToMember_outlastsASignInWithoutTheGroup(t *testing.T) {
+	t.Parallel()
+	o := newGroupOrg(t, "saml")
+	ann := o.overrideAnn("member", "")
+	o.signIn("ann", "Sales")
+	wantTeams(o.SAMLOrg, ann, "Sales")
+	o.wantRoleAfterSignIn("member")
+}

@@ -46,12 +46,11 @@ func newUpgradedGroupOrg(t *testing.T, groupName string) (*groupOrg, string) {
 func TestSignInGroups_membershipsFromBeforeTheUpgradeShowThatTheClaimHasArrived(t *testing.T) {
 	t.Parallel()
 	o, ann := newUpgradedGroupOrg(t, "Admins")
-	o.mapGroups(`"team_role":"administrator"`)
-	o.Call("PUT", "/teams/"+o.access(ann).Teams[0].ID+"/members/"+ann, `{"role":"member","override":true}`, nil)
+	o.Call("PUT", "/teams/"+o.access(ann).Teams[0].ID+"/members/"+ann, `{"role":"administrator","override":true}`, nil)
 	o.signIn("ann")
 	wantTeams(o.SAMLOrg, ann)
 	o.wantProblem("")
-	o.wantRoleAfterSignIn("administrator")
+	o.wantRoleAfterSignIn("member")
 }
 
 func TestSignInGroups_joinedBeforeTheUpgradeAreReported(t *testing.T) {

@@ -49,7 +49,7 @@ func (env *SCIMEnv) BaseURL(org directory.OrganizationID) string {
 	return env.Server.URL + "/scim/v2/" + string(org)
 }
 
-// MustSendSCIM sends a SCIM POST or PUT request, as the organization's identity provider would. It checks that the request
+// MustSendSCIM sends a SCIM write request, as the organization's identity provider would. It checks that the request
 // succeeds and returns the decoded response.
 func (f *OrgFixture) MustSendSCIM(method, path, body string) map[string]any {
 	f.Env.T.Helper()
@@ -59,7 +59,8 @@ func (f *OrgFixture) MustSendSCIM(method, path, body string) map[string]any {
 		})
 		f.Params["bearer"] = "Bearer " + created["token"].(string)
 	}
-	return f.Env.MustDo(map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK}[method], AdminRequest{
+	statuses := map[string]int{"POST": http.StatusCreated, "PUT": http.StatusOK, "PATCH": http.StatusOK, "DELETE": http.StatusNoContent}
+	return f.Env.MustDo(statuses[method], AdminRequest{
 		Method: method, Path: "/scim/v2/" + string(f.ID) + path, Body: body, Token: f.Params["bearer"],
 		ContentType: "application/scim+json",
 	})

@@ -252,7 +252,7 @@ var notices = [...]notice{
 		kind: directory.MessageConnection, detail: directory.GroupsStopped.MessageDetail(), to: ownerRecipients, page: signInPage,
 		subject: "Many users of {organization} have lost their groups",
 		summary: "{issuer} has stopped sending the claim or attribute that lists a user’s groups for many users. They have lost the teams and roles that those groups gave them.",
-		advice:  "If that is not intended, correct the claim at the identity provider. Users get their groups back when they next sign in, but their role overrides in those teams have ended. We report this at most every 30 days.",
+		advice:  "If that is not intended, correct the claim at the identity provider. Users get their groups back when they next sign in, but overrides that made them administrators of those teams have ended. We report this at most every 30 days.",
 		guide:   "docs/customers/sign-in-groups.md#what-a-sign-in-changes",
 	}, {
 		kind: directory.MessageConnection, detail: directory.GroupsUnreadable.MessageDetail(), to: ownerRecipients, page: signInPage,
