@@ -80,13 +80,17 @@ func (s *Service) listUserAttributes(
 	if !ok {
 		return out, userNotFoundError(directory.ResourceID(call.ID))
 	}
+	return api.UserAttributes{Attributes: visibleAttributes(call, o, user)}, nil
+}
+
+func visibleAttributes(call api.Call, o *state.Organization, user *directory.User) (attributes []api.UserAttribute) {
 	for name, value := range user.AllAttributes() {
 		withheld := directory.ContainsAttribute(o.Record().Withheld, name)
 		if call.User != "" || !withheld && disclosure.CanReadAttribute(call, name) {
-			out.Attributes = append(out.Attributes, api.UserAttribute{
+			attributes = append(attributes, api.UserAttribute{
 				Name: name, Value: json.RawMessage(value), Withheld: withheld,
 			})
 		}
 	}
-	return out, nil
+	return attributes
 }

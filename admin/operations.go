@@ -128,6 +128,7 @@ func (s *Service) userOperations() []api.Handler {
 		api.Bind(do.SaveAccessReport, s.downloadAccessReport),
 		api.Bind(do.SaveSignedAccessReport, s.downloadSignedAccessReport),
 		api.Bind(do.GetUser, s.getUser),
+		api.Bind(do.GetStoredUser, s.getStoredUser),
 		api.Bind(do.GetUserActivity, s.getUserActivity),
 		api.Bind(do.UpdateUser, s.updateUser),
 		api.Bind(do.DeleteUser, s.deleteUser),

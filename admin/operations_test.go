@@ -45,7 +45,7 @@ var operationsByAuthority = map[api.Authority]string{
 		extendLossRestoration makeLossRestorationManual endSession endUserSessions
 		listLinks listUserLinks deleteLinks deleteLink getSnapshot getEventSource getMove consentToMove cancelMove exportAudit
 		confirmChangedGroups getReplacement startReplacement endReplacement startHandover listLeftovers removeLeftover moveLeftoverMappings
-		saveAccessReport saveSignedAccessReport getUserActivity listRetiredLinks resetLinks listSuspectLinks
+		saveAccessReport saveSignedAccessReport getUserActivity getStoredUser listRetiredLinks resetLinks listSuspectLinks
 		listHolds getHold resolveHold resolveHolds createLink blockUser unblockUser listRefusedAccounts allowAccount allowTakeover`,
 	api.Administrator: `inviteUser sendInvitation listUsers saveUsers getUser deleteUser convertUsers renameUsers listDeletedUsers restoreUser getAccess listRolesToGive
 		listGroupMoves previewGroupMoves moveGroups listChangedGroups

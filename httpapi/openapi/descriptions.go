@@ -295,6 +295,8 @@ var schemaDescriptions = map[string]string{
 	"Replacement":               "The task of replacing a connection's identity provider.",
 	"Residency":                 "A cluster's data residency report for auditors.",
 	"RetiredLink":               "A link that has ended. It is kept to recognize the person, until the user is erased.",
+	"SharedName":                "A period in which one of a user's names stood for another user.",
+	"StoredUser":                "What is stored about a user, whether or not it is in effect.",
 	"RetiredLinks":              "A user's retired links, newest first.",
 	"Review":                    "A connection request or standalone SCIM request that is awaiting the operator's review.",
 	"Reviews":                   "A page of pending reviews.",

@@ -12,6 +12,7 @@ type UserOperations struct {
 	ListUsers            Operation[UserQuery, Users]                     `call:"GET /organizations/:id/users" may:"administrator people:read" doc:"List an organization's users"`
 	SaveUsers            Operation[UserQuery, Download]                  `call:"GET /organizations/:id/users.csv" may:"administrator people:read" doc:"Download an organization's users as CSV" is:"media=text/csv"`
 	GetUser              Operation[None, UserWithGroups]                 `call:"GET /organizations/:id/users/:user" may:"administrator people:read" doc:"Get a user, including a deleted user who can still be restored"`
+	GetStoredUser        Operation[None, StoredUser]                     `call:"GET /organizations/:id/users/:user/stored" may:"owner people:read" doc:"Get what is stored about a user, even if it is not in effect" more:"Use this operation for a request for personal data. It also works for a deactivated user, and for a deleted user until the user is erased. If a record may have been reused, it describes the former person until an owner answers."`
 	GetUserActivity      Operation[None, UserActivity]                   `call:"GET /organizations/:id/users/:user/activity" may:"owner logs:read" doc:"Get the newest log entries about a user" more:"Returns up to 10 entries from each log. This is much faster than searching the logs of a large organization."`
 	UpdateUser           Operation[Patch[UserChange], UserWithGroups]    `call:"PATCH /organizations/:id/users/:user" may:"administrator people:write" doc:"Update a user's name, email address or state" is:"refuses=409" more:"A user who is managed by the identity provider can be updated only while the SCIM state is \"off\". The email address must not belong to another user in the organization."`
 	DeleteUser           Operation[UserDeletion, None]                   `call:"DELETE /organizations/:id/users/:user" may:"administrator people:write" doc:"Delete a manually created user" is:"refuses=409" more:"A deleted user can be restored for as long as the organization's delete policy allows. An erased user cannot be restored."`
@@ -113,6 +114,24 @@ type UserWithGroups struct {
 
 	Groups  []UserGroup `json:"groups" label:"-" doc:"The groups that the user is a direct member of."`
 	Deleted *Deletion   `json:"deleted,omitempty" doc:"Present only if the user has been deleted and can still be restored."`
+}
+
+// StoredUser holds what is stored about a user, whether or not it is in effect.
+type StoredUser struct {
+	User       UserWithGroups  `json:"user" doc:"The user's own record."`
+	SCIM       json.RawMessage `json:"scim,omitempty" doc:"The attributes that the identity provider or an import sent, as a SCIM resource without id, meta and groups."`
+	Attributes []UserAttribute `json:"attributes" doc:"The attributes that listUserAttributes would return."`
+	Access     *UserAccess     `json:"access,omitempty" doc:"The roles and teams that the user has, or would have after a restore and a reactivation."`
+	Links      []Link          `json:"links" doc:"The current links. For a deleted user, those that the user had at the deletion."`
+	Shared     []SharedName    `json:"shared_names" doc:"When the user's names stood for other users. A log entry from such a period that has only the name is not about this user."`
+	Omitted    []string        `json:"omitted,omitempty" doc:"The fields that the caller may not read: scim needs the permissions of dryRunScim, and access needs teams:read."`
+}
+
+// SharedName is a period in which one of a user's names stood for another user.
+type SharedName struct {
+	Name  string     `json:"name" doc:"A user name or email address, or the user's ID if SCIM uses it for another user."`
+	From  *time.Time `json:"from,omitempty" doc:"When the period began. Omitted if the other user had the name first."`
+	Until *time.Time `json:"until,omitempty" doc:"When the period ended. Omitted if the other user still has the name."`
 }
 
 // UserActivity holds the newest log entries about a user.

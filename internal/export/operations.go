@@ -13,6 +13,7 @@ import (
 var skipped = map[string]string{
 	api.Do.ExportAudit.Spec.ID:   "the entries are in audit.json",
 	api.Do.GetUser.Spec.ID:       "the data is in users.json",
+	api.Do.GetStoredUser.Spec.ID: "serves a user's own export",
 	api.Do.GetSnapshot.Spec.ID:   "the user data is in users.json and groups.json",
 	api.Do.ListUserLinks.Spec.ID: "the links are in links.json",
 

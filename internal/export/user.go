@@ -1,8 +1,10 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,21 +18,21 @@ import (
 
 // UserOperations lists the operations that CollectUser requires. The caller needs permission for all of them.
 var UserOperations = []api.Spec{
-	api.Do.GetUser.Spec, api.Do.DryRunScim.Spec, api.Do.GetUserAccess.Spec, api.Do.ListUserAttributes.Spec,
-	api.Do.ListUserLinks.Spec, api.Do.ListCredentials.Spec, api.Do.ListSessions.Spec, api.Do.ListSignIns.Spec,
+	api.Do.GetStoredUser.Spec, api.Do.DryRunScim.Spec, api.Do.GetUserAccess.Spec,
+	api.Do.ListCredentials.Spec, api.Do.ListSessions.Spec, api.Do.ListSignIns.Spec,
 	api.Do.ListAudit.Spec, api.Do.ListSyncLog.Spec, api.Do.GetSyncRow.Spec, api.Do.ListLosses.Spec, api.Do.GetLoss.Spec,
 	api.Do.ListRetiredLinks.Spec, api.Do.GetUserActivity.Spec,
 }
 
-// UserData holds everything that a region stores about a user. Some fields are empty if the user has been deleted.
+// UserData holds everything that a region stores about a user.
 type UserData struct {
 	Origin
 	User api.UserWithGroups `json:"user"`
-	// SCIM is the user's SCIM resource, with all attributes. It is empty unless an identity provider provisioned the
-	// user.
+	// SCIM is the user's SCIM resource, with all attributes. It is empty unless an identity provider or an import
+	// sent one.
 	SCIM         json.RawMessage     `json:"scim,omitempty"`
 	Attributes   []api.UserAttribute `json:"attributes,omitzero"` // in the form that applications receive
-	Access       *api.UserAccess     `json:"access,omitempty"`
+	Access       *api.UserAccess     `json:"access,omitempty"`    // for an inactive or deleted user, what would return
 	Links        []api.Link          `json:"links,omitzero"`
 	RetiredLinks []api.RetiredLink   `json:"retired_links,omitempty"`
 	Credentials  []api.Credentials   `json:"credentials"`
@@ -53,25 +55,73 @@ type UserLoss struct {
 // userCollector holds the state of one user export.
 type userCollector struct {
 	source Source
+	shared []api.SharedName
 	*UserData
 }
 
 // CollectUser returns the data about the user with the given ID.
 func CollectUser(ctx context.Context, source Source, origin Origin, id string) (*UserData, error) {
-	c := userCollector{source, &UserData{Origin: origin}}
-	if err := source.Get(ctx, api.Do.GetUser.Spec, id, api.None{}, &c.User); err != nil {
+	stored, err := get(ctx, source, api.Do.GetStoredUser, id, api.None{})
+	if err != nil {
 		return nil, err
 	}
+	c := userCollector{source, stored.Shared, &UserData{
+		Origin: origin, User: stored.User, SCIM: stored.SCIM, Attributes: stored.Attributes, Access: stored.Access,
+		Links: stored.Links, Omitted: stored.Omitted,
+	}}
 	for _, collect := range []func(context.Context) error{
-		c.collectSCIM, c.collectAccess, c.collectAttributes, c.collectLinks, c.collectCredentials, c.collectSessions,
-		c.collectSignIns, c.collectAudit, c.collectSyncLog, c.collectLosses, c.collectRetiredLinks, c.collectLastSignIn,
-		c.collectAgents,
+		c.completeSCIM, c.collectCredentials, c.collectSessions, c.collectSignIns, c.collectAudit, c.collectSyncLog,
+		c.collectLosses, c.collectRetiredLinks, c.collectLastSignIn, c.collectAgents,
 	} {
 		if err := c.ignoreNotFound(collect(ctx)); err != nil {
 			return nil, err
 		}
 	}
+	if c.User.Unconfirmed {
+		c.useOwnNames()
+	}
 	return c.UserData, nil
+}
+
+// useOwnNames replaces the names that the lists have looked up by the user's ID. They come from the current record,
+// which may describe the next person.
+func (c userCollector) useOwnNames() {
+	set := func(name *string, id, own string) {
+		if *name != "" && id == c.User.ID {
+			*name = own
+		}
+	}
+	shown := cmp.Or(c.User.DisplayName, c.User.UserName)
+	setMentions := func(mentions []api.Mention) {
+		for i := range mentions {
+			set(&mentions[i].Name, mentions[i].ID, shown)
+		}
+	}
+	for i := range c.Links {
+		c.Links[i].UserName = c.User.UserName
+	}
+	for i := range c.RetiredLinks {
+		c.RetiredLinks[i].UserName = c.User.UserName
+	}
+	for i := range c.Losses {
+		c.Losses[i].UserName = c.User.UserName
+	}
+	for i := range c.SignIns {
+		row := &c.SignIns[i]
+		set(&row.UserName, row.User, c.User.UserName)
+		set(&row.DisplayName, row.User, c.User.DisplayName)
+	}
+	for i := range c.Audit {
+		row := &c.Audit[i]
+		set(&row.ActorName, strings.TrimPrefix(row.Actor, "user:"), shown)
+		set(&row.SubjectName, row.Subject, shown)
+		setMentions(row.Mentions)
+	}
+	for i := range c.SyncLog {
+		row := &c.SyncLog[i]
+		set(&row.DisplayName, row.ResourceID, c.User.DisplayName)
+		setMentions(row.Mentions)
+	}
 }
 
 func (c userCollector) ignoreNotFound(err error) error {
@@ -81,39 +131,31 @@ func (c userCollector) ignoreNotFound(err error) error {
 	return err
 }
 
+// wasAnothers reports whether one of the user's names stood for another user at the given time.
+func (c userCollector) wasAnothers(name string, at time.Time) bool {
+	return slices.ContainsFunc(c.shared, func(s api.SharedName) bool {
+		return strings.EqualFold(s.Name, name) && (s.From == nil || !at.Before(*s.From)) && (s.Until == nil || at.Before(*s.Until))
+	})
+}
+
+// hadEmail reports whether an address stood for the user at the given time.
+func (c userCollector) hadEmail(address string, at time.Time) bool {
+	isOwn := slices.ContainsFunc(c.User.Emails, func(own string) bool { return strings.EqualFold(own, address) })
+	return isOwn && !c.wasAnothers(address, at)
+}
+
+// hasEmail reports whether an address stands for the user now.
 func (c userCollector) hasEmail(address string) bool {
-	return slices.ContainsFunc(c.User.Emails, func(own string) bool { return strings.EqualFold(own, address) })
+	return c.hadEmail(address, c.Time.Add(24*time.Hour)) // The caller's clock may be behind the region's.
 }
 
-func (c userCollector) collectSCIM(ctx context.Context) error {
-	return c.source.GetSCIM(ctx, "/Users/"+url.PathEscape(c.User.ID), &c.SCIM)
-}
-
-func (c userCollector) collectAccess(ctx context.Context) error {
-	access := new(api.UserAccess)
-	err := c.source.Get(ctx, api.Do.GetUserAccess.Spec, c.User.ID, api.None{}, access)
-	if err == nil {
-		c.Access = access
+// completeSCIM replaces the stored document with the resource that the identity provider sees, which also has id, meta
+// and groups. If the user is deleted or unconfirmed, that resource may be another person's.
+func (c userCollector) completeSCIM(ctx context.Context) error {
+	if c.SCIM == nil || c.User.Source != "scim" || c.User.Deleted != nil || c.User.Unconfirmed {
+		return nil
 	}
-	return err
-}
-
-func (c userCollector) collectAttributes(ctx context.Context) error {
-	var list api.UserAttributes
-	err := c.source.Get(ctx, api.Do.ListUserAttributes.Spec, c.User.ID, api.None{}, &list)
-	if err == nil {
-		c.Attributes = append([]api.UserAttribute{}, list.Attributes...)
-	}
-	return err
-}
-
-func (c userCollector) collectLinks(ctx context.Context) error {
-	var list api.Links
-	err := c.source.Get(ctx, api.Do.ListUserLinks.Spec, c.User.ID, api.None{}, &list)
-	if err == nil {
-		c.Links = append([]api.Link{}, list.Links...)
-	}
-	return err
+	return c.source.GetSCIM(ctx, "/Users/"+url.PathEscape(cmp.Or(c.User.SCIMID, c.User.ID)), &c.SCIM)
 }
 
 func (c userCollector) collectRetiredLinks(ctx context.Context) error {
@@ -169,7 +211,7 @@ func (c userCollector) collectSignIns(ctx context.Context) (err error) {
 	}, func(r *api.SignInRow) (string, time.Time, bool) {
 		if r.User == "" || r.Method == "break_glass" {
 			// Match these rows by email address. Break-glass accounts act on behalf of the root user.
-			return r.ID, r.At, c.hasEmail(r.Email) || r.Unverified && c.hasEmail(r.TypedEmail)
+			return r.ID, r.At, c.hadEmail(r.Email, r.At) || r.Unverified && c.hadEmail(r.TypedEmail, r.At)
 		}
 		return r.ID, r.At, r.User == c.User.ID
 	})
@@ -182,7 +224,7 @@ func (c userCollector) collectAudit(ctx context.Context) (err error) {
 		return log.Rows, log.NextPage, err
 	}, func(r *api.AuditRow) (string, time.Time, bool) {
 		_, actor, _ := strings.Cut(r.Actor, ":")
-		return r.ID, r.At, actor == c.User.ID || r.Subject == c.User.ID || c.hasEmail(actor) || c.hasEmail(r.Subject)
+		return r.ID, r.At, actor == c.User.ID || r.Subject == c.User.ID || c.hadEmail(actor, r.At) || c.hadEmail(r.Subject, r.At)
 	})
 	for i := range c.Audit {
 		if row := &c.Audit[i]; row.Actor != "user:"+c.User.ID {
@@ -197,7 +239,11 @@ func (c userCollector) collectSyncLog(ctx context.Context) (err error) {
 		log, err := get(ctx, c.source, api.Do.ListSyncLog, "", api.SyncQuery{User: name, Paging: page})
 		return log.Rows, log.NextPage, err
 	}, func(r *api.SyncRow) (string, time.Time, bool) {
-		return r.ID, r.At, r.ResourceID == c.User.ID || r.ResourceID == "" && strings.EqualFold(r.Name, c.User.UserName)
+		if r.ResourceID == "" {
+			return r.ID, r.At, strings.EqualFold(r.Name, c.User.UserName) && !c.wasAnothers(r.Name, r.At)
+		}
+		// A request that found no user is logged with the SCIM ID that it sent.
+		return r.ID, r.At, r.ResourceID == c.User.ID && !(r.Status == http.StatusNotFound && c.wasAnothers(r.ResourceID, r.At))
 	})
 	if err != nil {
 		return err

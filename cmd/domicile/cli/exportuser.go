@@ -46,6 +46,9 @@ func newUserExportCommand(t *target) *cobra.Command {
 			return err
 		}
 		for _, field := range data.Omitted {
+			if field == "scim" {
+				field = "SCIM attributes"
+			}
 			fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s are not exported: this API key lacks the permission to read them\n", field)
 		}
 		messages, err := writeOutput(cmd, file, func(w io.Writer) error { return printJSON(w, data) })

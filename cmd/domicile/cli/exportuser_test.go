@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -81,7 +82,10 @@ func TestUserExport_writesPersonalData(t *testing.T) {
 			!query && !strings.Contains(o.Path, "/:user") || o.MediaType != "" {
 			continue
 		}
-		if o.ID == api.Do.ExplainUserAccess.Spec.ID { // the export has the data behind it
+		if slices.Contains([]string{ // GetStoredUser returns the data behind these
+			api.Do.GetUser.Spec.ID, api.Do.GetUserAccess.Spec.ID, api.Do.ExplainUserAccess.Spec.ID,
+			api.Do.ListUserAttributes.Spec.ID, api.Do.ListUserLinks.Spec.ID,
+		}, o.ID) {
 			continue
 		}
 		if params, ok := queries[operationPath(api.OrganizationsPath+"/"+org.ID, o, ids["ann"])]; !ok ||
