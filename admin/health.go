@@ -8,6 +8,7 @@ import (
 
 	"domicile/admin/connection"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -58,11 +59,26 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 		SyncStoppedSince:     findSyncStop(view, o, now),
 		FailingConnections:   findFailingConnections(o, since),
 		SyncFailing:          isSyncFailing(o, since),
+		PaddedUsers:          findPaddedUsers(view, o),
 		SyncThrottling:       findSyncThrottling(o, now),
 		SyncFailures: collections.Map(findUnresolvedSyncFailures(o, since), func(row *directory.SyncRow) api.SyncRow {
 			return toAPISyncRow(disclosure.RedactSyncRow(call.Caller, row), o)
 		}),
 	}, nil
+}
+
+// findPaddedUsers returns the IDs of the users whose user name the upgrade could not trim.
+func findPaddedUsers(view *state.View, o *state.Organization) (ids []string) {
+	const maxListed = 100
+	if view.Level() < levels.V0_44 {
+		return nil
+	}
+	for user := range o.AllUsers() {
+		if directory.IsPadded(user.UserNameKey) && len(ids) < maxListed {
+			ids = append(ids, string(user.ID))
+		}
+	}
+	return ids
 }
 
 // findFailingConnections returns the enabled connections with refusals that concern every user.

@@ -52,7 +52,7 @@ func (l *attentionList) checkChangedGroups() error {
 	if list.Total > len(names) {
 		names = append(names, "…")
 	}
-	l.add(warning, changedGroupsGuide, "%d mapped groups have another external ID. The wrong users may have access.", list.Total).
+	l.add(warning, changedGroupsGuide, "%d mapped groups have another external ID. An owner must check their members.", list.Total).
 		link("Review the groups", l.req.URL(changedGroupsPath)).Detail = strings.Join(names, ", ")
 	return nil
 }

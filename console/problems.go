@@ -69,6 +69,7 @@ func findOrganizationProblems(req *Request, facts *organizationFacts) (items []a
 	l.checkSyncStop(&health)
 	l.checkCredentials(&health)
 	l.checkSync(organization, &health)
+	l.checkPaddedUsers(health.PaddedUsers)
 	err = l.checkDerivedEmails()
 	if organization != nil && slices.ContainsFunc(connections, func(c connectionDetails) bool { return c.Enabled }) {
 		err = cmp.Or(err, l.checkLockout(organization))
@@ -268,6 +269,17 @@ func (l *attentionList) checkSync(organization *api.Organization, health *api.He
 		item.link("View the request", req.URL("/sync-log/"+row.ID))
 		item.Detail, item.DismissKey = explainSyncFailure(req, &row), syncDismissKey(req, &row)
 	}
+}
+
+// checkPaddedUsers links to one user at a time, because each of them needs its own decision.
+func (l *attentionList) checkPaddedUsers(ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	item := l.add(warning, "docs/customers/sync-errors.md#two-user-names-differ-only-by-spaces",
+		"%d user names have spaces around them, and may duplicate other users' names.", len(ids))
+	item.link("Review the user", l.req.URL("/people/"+ids[0]))
+	item.DismissKey = l.req.dismissKey("padded " + strings.Join(ids, " "))
 }
 
 func isFailedDeactivation(row api.SyncRow) bool {

@@ -34,6 +34,7 @@ func createGroup(tx *txn, o *state.Organization, g *command.CreateGroup) (comman
 	tx.inheritFromDeletedGroup(o, group)
 	o.PutGroup(nil, group)
 	tx.syncTeamName(o, group)
+	o.NoteJoiningMembers(group, change.add)
 	if o.HasOverrides() || !o.TryAddFirstMembers(group.Number, change.add, tx.membershipStartTime()) {
 		for _, member := range change.add {
 			tx.addMember(o, group.Number, member)
@@ -73,6 +74,8 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	if _, containsItself := slices.BinarySearch(change.add, old.Number); containsItself {
 		return command.Result{}, directory.Errorf(directory.KindInvalid, "members", "a group cannot be a member of itself")
 	}
+	tx.recordGroupIDChange(o, old, &next)
+	o.NoteJoiningMembers(old, change.add)
 	changed := tx.changeMembers(o, old.Number, g.Mode, change)
 	tx.dropStagedChange(o, change.staged)
 	tx.subject = groupSyncSubject(&next)
@@ -86,7 +89,6 @@ func updateGroup(tx *txn, o *state.Organization, g *command.UpdateGroup) (comman
 	tx.cause = lossCauseForGroupUpdate(o.Rules(), old, &next)
 	o.PutGroup(old, &next)
 	tx.syncTeamName(o, &next)
-	tx.recordGroupIDChange(o, old, &next)
 	return tx.resultForChange(old.Created), nil
 }
 

@@ -92,6 +92,7 @@ func (tx *txn) recordMembershipLossInBulk(o *state.Organization, group directory
 	if !tx.isFromProvider() {
 		return
 	}
+	prepared, others = o.WithoutWithheld(group, prepared), o.WithoutWithheld(group, others)
 	users, active := o.FilterSCIMUsers(state.MergeNumbers(prepared, others))
 	if len(users) == 0 {
 		return

@@ -8,6 +8,7 @@ import (
 )
 
 // recordGroupIDChange remembers that a mapped group has another external ID. An ID that is removed first and set later counts too.
+// Call it before the same command changes the members.
 func (tx *txn) recordGroupIDChange(o *state.Organization, old, next *directory.Group) {
 	if old.ExternalID == next.ExternalID || tx.state.Level() < levels.V0_43 {
 		return
@@ -24,6 +25,11 @@ func (tx *txn) recordGroupIDChange(o *state.Organization, old, next *directory.G
 	}
 	if next.ExternalID != "" {
 		change.At, change.Version = tx.now, tx.seq
+		// A new identity provider gives every group another ID.
+		_, isReplacing := o.Replacement()
+		if tx.state.Level() >= levels.V0_44 && !isReplacing && !change.Withholds {
+			change.Withholds, change.Earlier = true, o.CollectMembers(old.Number)
+		}
 	}
 	o.PutGroupIDChange(&change)
 }
@@ -50,7 +56,7 @@ func confirmGroupIDs(tx *txn, o *state.Organization, c *command.ConfirmGroupIDs)
 	names := make([]string, len(changed))
 	for i, group := range changed {
 		change, _ := o.GroupIDChange(group.Origin())
-		if o.DeleteGroupIDChange(group.Origin()); change != nil && group.ExternalID == "" { // Its next ID may be another group's.
+		if o.ConfirmGroupID(group); change != nil && group.ExternalID == "" { // Its next ID may be another group's.
 			o.PutGroupIDChange(&directory.GroupIDChange{Origin: change.Origin, Former: change.Former})
 		}
 		names[i] = group.DisplayName

@@ -34,7 +34,7 @@ func (tx *txn) recordMembershipLoss(o *state.Organization, group directory.Numbe
 		return
 	}
 	users := make([]*directory.User, 0, len(members))
-	for _, number := range members {
+	for _, number := range o.WithoutWithheld(group, members) { // A restore would give the others what they never had.
 		if user, ok := o.UserByNumber(number); ok && o.Rules().SCIMGroupsApplyTo(user) {
 			users = append(users, user)
 		}

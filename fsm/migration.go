@@ -35,6 +35,7 @@ var migrations = []migration{
 	{level: levels.V0_43, ledger: (*txn).markEarlierLeavers},
 	{level: levels.V0_43, organization: (*txn).storeDecisions},
 	{level: levels.V0_43, organization: func(tx *txn, o *state.Organization) { tx.state.LimitRestoredAccess(o, tx.restoredExpiry()) }},
+	{level: levels.V0_44, organization: (*txn).trimStoredUsers},
 	{level: levels.V0_44, ledger: func(tx *txn) { tx.recordWebhookAuthors("") }},
 	{level: levels.V0_44, organization: (*txn).recordAuthors},
 	{level: levels.V0_44, organization: (*txn).spendEarlierSetupLinks},

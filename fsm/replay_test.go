@@ -306,6 +306,10 @@ var replays = []replay{
 	{"replay_26_teams", true, []string{
 		"raise_level_26", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
 	}},
+	{"replay_27_changed_group", false, []string{
+		"raise_level_27", "create_organization", "create_user", "create_group", "update_group_3", "put_team_4", "confirm_group_ids",
+	}},
+	{"replay_27_white_space", false, []string{"raise_level_26", "create_organization", "create_user_15", "raise_level_27"}},
 	{"replay_26", true, []string{"raise_level_25", "create_organization", "create_user", "raise_level_26"}},
 	{"replay_27_authors", false, []string{
 		"raise_level_26", "create_organization", "create_user", "create_key_4", "put_webhook", "raise_level_27",

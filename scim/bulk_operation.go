@@ -51,16 +51,24 @@ func (s *bulkStep) parse(ctx context.Context, j *bulkJob) error {
 		return err
 	}
 	s.kind, s.id = kind, id
-	if s.body.value, err = j.resolveBulkIDs(operation.data); err != nil {
-		return err
+	c := Conditions{IfMatch: operation.version}
+	data, err := j.resolveBulkIDs(operation.data)
+	if err != nil {
+		if id == "" || operation.method != "PUT" && operation.method != "PATCH" {
+			return err
+		}
+		s.claims = []string{id}
+		s.run = func(ctx context.Context) (Response, error) { return Response{}, s.deactivateDespite(ctx, err, c) }
+		return nil
 	}
+	s.body.value = data
 	if (operation.method == "POST") == (id != "") {
 		return &Error{Status: statusMethodNotAllowed, Detail: operation.method + " is not allowed on " + schema.Quote(path)}
 	}
 	if id != "" && operation.parent == nil {
 		operation.location = j.BaseURL(j.Organization) + kind.endpoint() + "/" + id
 	}
-	return s.selectHandler(ctx, id, Conditions{IfMatch: operation.version})
+	return s.selectHandler(ctx, id, c)
 }
 
 // selectHandler sets the function that runs the operation, and determines which steps conflict with this one. Group

@@ -166,6 +166,9 @@ func (env *randomEnv) evaluateFully(t *testing.T, kind scim.Kind, q scim.Query, 
 	if err != nil {
 		t.Fatalf("%s: %v", q.Filter, err)
 	}
+	if kind == scim.Users {
+		n = filter.IgnorePadding(n)
+	}
 	order, err := filter.ParseSort(env.types[kind], q.SortBy, q.SortOrder)
 	if err != nil {
 		t.Fatal(err)

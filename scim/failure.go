@@ -52,10 +52,7 @@ func (r *request) subjectID() directory.ResourceID {
 
 // newSyncRowForFailure returns the sync log row for a failed request. The row must not contain the value of a secret attribute.
 func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
-	t := r.lastTypes
-	if t == nil {
-		t = r.sharedState.types.standard
-	}
+	t := r.currentTypes()
 	row := r.newSyncRow()
 	row.Status, row.ScimType, row.Detail = scimErr.Status, scimErr.ScimType, t.redactDetail(scimErr.Detail)
 	if r.note.Method == directory.SyncGet && t.mentionsSecret(r.note.Operations) {
@@ -67,7 +64,7 @@ func (r *request) newSyncRowForFailure(scimErr *Error) directory.SyncRow {
 		row.Name, _ = getField(o, nameAttribute(r.kind)).(string)
 	}
 	if r.kind == Users {
-		row.Name = toErasableName(row.Name)
+		row.Name = toErasableName(directory.TrimSpace(row.Name))
 	}
 	if scimErr.Status == statusNotFound {
 		r.nameHiddenUser(&row)

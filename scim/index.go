@@ -21,15 +21,13 @@ var indexes = [kinds][]index{
 	Users: {
 		{"id", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] { return lookupByID(o, Users, v) }},
 		{"userName", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			u, ok := o.UserByName(directory.Fold(v))
+			u, ok := o.UserByName(o.NameKeyFor(directory.Fold(v)))
 			return visibleRecords(optionalSeq(u, ok), userRecord)
 		}},
 		{"externalId", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.UsersByExternalID(v), userRecord)
 		}},
-		{"emails.value", filter.Eq, func(o *state.Organization, v string) iter.Seq[record] {
-			return visibleRecords(o.UsersByEmail(directory.Fold(v)), userRecord)
-		}},
+		{"emails.value", filter.Eq, lookupByEmail},
 		{"groups.value", filter.Eq, transitiveMembers},
 		{"userName", filter.Sw, func(o *state.Organization, v string) iter.Seq[record] {
 			return visibleRecords(o.UsersByNamePrefix(directory.Fold(v)), userRecord)
@@ -65,6 +63,9 @@ var indexedAttributes = [kinds]string{
 // findIndex returns the index that can evaluate a comparison, and its position in indexes. It returns nil and -1 if no
 // index applies. No index is used for an empty value, because empty values are never stored.
 func findIndex(kind Kind, path string, op filter.Op, value string) (x *index, rank int) {
+	if kind == Users && (directory.TrimSpace(value) == "" || op == filter.Sw && directory.IsPadded(value)) {
+		return nil, -1 // The value may match white space that the index lacks.
+	}
 	for i := range indexes[kind] {
 		if x := &indexes[kind][i]; value != "" && x.path == path && x.op == op {
 			return x, i
@@ -84,6 +85,14 @@ func optionalSeq[T any](item T, ok bool) iter.Seq[T] {
 func lookupByID(o *state.Organization, kind Kind, id string) iter.Seq[record] {
 	r, ok := findRecord(o, kind, id)
 	return optionalSeq(r, ok)
+}
+
+func lookupByEmail(o *state.Organization, address string) iter.Seq[record] {
+	key := directory.Fold(address)
+	for range o.UsersByEmail(key) { // Stored addresses are trimmed only once the upgrade is complete.
+		return visibleRecords(o.UsersByEmail(key), userRecord)
+	}
+	return visibleRecords(o.UsersByEmail(directory.TrimSpace(key)), userRecord)
 }
 
 // transitiveMembers returns an iterator over the users in a group, including those in nested groups.

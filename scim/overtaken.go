@@ -8,7 +8,6 @@ import (
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
-	"domicile/scim/schema"
 	"domicile/service/stall"
 )
 
@@ -72,14 +71,8 @@ func (r *request) checkNotOvertaken(ctx context.Context, p command.Payload) erro
 
 // deactivatesWith is false for a write that only leaves an inactive user inactive without saying so.
 func (r *request) deactivatesWith(p command.Payload) bool {
-	if replace, ok := p.(*command.ReplaceUser); !ok || replace.Active {
-		return false
-	}
-	body := r.body.value
-	if !r.body.decoded {
-		body, _ = schema.DecodeJSON(r.body.raw)
-	}
-	return isDeactivation(body)
+	replace, ok := p.(*command.ReplaceUser)
+	return ok && !replace.Active && r.asksForDeactivation()
 }
 
 // changesSince finds what other requests have changed in an organization since a stall began.

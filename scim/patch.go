@@ -38,7 +38,7 @@ func (t *resourceTypes) responseOptions(q *Query, c Conditions) responseOptions 
 
 func (r *request) patch(ctx context.Context, id string, q *Query, c Conditions) (Response, error) {
 	var doc *patch.Document
-	return r.mutate(ctx, id, c, mutation{
+	return r.update(ctx, id, c, mutation{
 		parse: func(t *resourceTypes) (err error) {
 			if doc, err = r.body.parsePatch(t.byKind[r.kind], r.dialect); err == nil {
 				r.quirks = doc.Quirks()

@@ -49,6 +49,9 @@ func tryFastPlan(kind Kind, text string) (p plan, ok bool) {
 		return plan{}, false
 	}
 	value := rest[4 : len(rest)-1]
+	if directory.TrimSpace(value) == "" {
+		return plan{}, false
+	}
 	for i := range len(value) {
 		if c := value[i]; c == '"' || c == '\\' || c < ' ' {
 			return plan{}, false
@@ -67,6 +70,9 @@ func tryFastPlan(kind Kind, text string) (p plan, ok bool) {
 // membership check already covers are not evaluated again for each candidate.
 func newPlan(kind Kind, n filter.Node) plan {
 	p := plan{kind: kind}
+	if kind == Users {
+		n = filter.IgnorePadding(n)
+	}
 	var rest []filter.Node
 	best, indexedTerm := -1, -1
 	for _, term := range splitConjunction(n) {

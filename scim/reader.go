@@ -37,6 +37,9 @@ func (e *Engine) Adopt(ctx context.Context, a Actor, user *directory.User, exter
 	if err != nil {
 		return Response{}, err
 	}
+	if fields, err = r.trimNames(ctx, fields, user); err != nil {
+		return Response{}, err
+	}
 	if r.note.Changes, err = findChangedAttributes(a.types.byKind[Users], current, next); err != nil {
 		return Response{}, err
 	}

@@ -230,7 +230,7 @@ func isStoredSeparately(kind Kind, name string) bool {
 	switch name {
 	case "id", "meta", "externalId":
 		return true
-	case "userName", "active", "groups":
+	case "active", "groups":
 		return kind == Users
 	case "displayName", "members":
 		return kind == Groups
@@ -242,7 +242,6 @@ func isStoredSeparately(kind Kind, name string) bool {
 var stringFields = map[string]func(v *view, r record) string{
 	"id":          func(v *view, r record) string { return v.scimID(&r) },
 	"externalId":  func(_ *view, r record) string { return r.externalID() },
-	"userName":    func(_ *view, r record) string { return r.user.UserName },
 	"displayName": func(_ *view, r record) string { return r.group.DisplayName },
 }
 

@@ -1,6 +1,7 @@
 package scim
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -27,6 +28,7 @@ type request struct {
 	id               string
 	name             string
 	body             requestBody
+	hasDeactivated   bool                // whether the deactivation was applied although the request failed
 	lastTypes        *resourceTypes      // most recently loaded resource types
 	lastOrganization *state.Organization // from the most recent view; nil if no view was loaded
 }
@@ -103,6 +105,11 @@ func (r *request) loadView(ctx context.Context, f state.Freshness) (view, error)
 		r.lastTypes = t
 	}
 	return view{r.BaseURL(r.Organization), t, v.Level(), o}, err
+}
+
+// currentTypes returns the resource types that were loaded last, or else the standard ones.
+func (r *request) currentTypes() *resourceTypes {
+	return cmp.Or(r.lastTypes, r.sharedState.types.standard)
 }
 
 // actorName returns the actor's name as recorded in the ledger. An access token lasts only an hour, so its client is named instead.

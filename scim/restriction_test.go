@@ -149,12 +149,13 @@ func TestRestrictedUser_isReactivatedByPOSTOnlyAfterADeactivation(t *testing.T) 
 	})
 }
 
-func TestRestrictedUser_failedDeactivationIsReported(t *testing.T) {
+func TestRestrictedUser_isDeactivatedByARefusedRequest(t *testing.T) {
 	forEachRestriction(t, func(t *testing.T, env *testEnv, id string) {
 		_, err := env.tryPatch(scim.Users, id, entraDeactivation+`,{"op":"Remove","path":"userName"}`, scim.Conditions{})
-		if rows := env.readSyncLog(t); err == nil || !rows[len(rows)-1].IsFailedDeactivation() {
-			t.Errorf("error %v, and the last row is %+v", err, rows[len(rows)-1])
+		if err == nil {
+			t.Error("the request succeeded")
 		}
+		env.wantRestricted(t, id, false)
 	})
 }
 

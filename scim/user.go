@@ -96,6 +96,9 @@ func (r *request) parseNewUser(ctx context.Context) (parsedUser, error) {
 		o["active"] = true
 	}
 	fields, err := t.toUserFields(o, nil)
+	if err == nil {
+		fields, err = r.trimNames(ctx, fields, nil)
+	}
 	r.name = fields.UserName
 	return parsedUser{t, fields}, err
 }
@@ -170,8 +173,11 @@ func (r *request) replaceUser(ctx context.Context, v *view, current record, o sc
 	if err != nil {
 		return Response{}, err
 	}
+	if fields, err = r.trimNames(ctx, fields, current.user); err != nil {
+		return Response{}, err
+	}
 	r.revokes = !fields.Active
-	if fields.Attributes == current.storedJSON() {
+	if fields.Attributes == current.storedJSON() && !freesPaddedName(current.user, &fields) {
 		response, err := r.resourceResponse(v, &current, s, statusOK)
 		response.NoOp = true
 		return response, err

@@ -40,6 +40,15 @@ type mutation struct {
 	parsedWith *resourceTypes // the resource types that the body was last parsed with
 }
 
+// update is mutate for a PUT or PATCH, whose deactivation applies even if the rest is refused.
+func (r *request) update(ctx context.Context, id string, c Conditions, m mutation) (Response, error) {
+	response, err := r.mutate(ctx, id, c, m)
+	if err != nil {
+		err = r.deactivateDespite(ctx, err, c)
+	}
+	return response, err
+}
+
 // mutate writes to an existing resource. It looks up the resource, checks If-Match, and then compiles and proposes the
 // write. After a conflict with another write, it retries on a fresh view (invariant 5). The first attempt takes no
 // lock, so that uncontended writes never wait. Retries take a lock, so that they do not conflict with other retries on
@@ -162,7 +171,7 @@ func (r *request) replace(ctx context.Context, id string, q *Query, c Conditions
 	}
 	var parsed schema.Object
 	var tolerated schema.Quirks
-	return r.mutate(ctx, id, c, mutation{
+	return r.update(ctx, id, c, mutation{
 		parse: func(t *resourceTypes) (err error) {
 			parsed, tolerated, err = r.body.parseResource(t.byKind[r.kind], r.dialect)
 			r.quirks = tolerated

@@ -29,6 +29,7 @@ func (s *Service) ListChangedGroups(_ context.Context, _ api.Call, o *state.Orga
 		out.Version = max(out.Version, change.Version)
 		out.Groups = append(out.Groups, api.ChangedGroup{
 			UserGroup: toAPIUserGroup(group), ExternalID: group.ExternalID, FormerExternalID: change.Former, Changed: change.At.UTC(),
+			Withholds: change.Withholds,
 		})
 	}
 	slices.SortStableFunc(out.Groups, func(a, b api.ChangedGroup) int {
@@ -38,7 +39,8 @@ func (s *Service) ListChangedGroups(_ context.Context, _ api.Call, o *state.Orga
 	return out, nil
 }
 
-// ConfirmChangedGroups ends the warning about groups. The error is KindConflict if one has changed again since it was listed.
+// ConfirmChangedGroups ends the warning about groups, and gives their new members access. The error is
+// KindConflict if a group has changed again since it was listed.
 func (s *Service) ConfirmChangedGroups(ctx context.Context, call api.Call, in api.GroupConfirmation) (api.None, error) {
 	if len(in.Groups) == 0 {
 		return api.None{}, directory.Errorf(directory.KindInvalid, "groups", "select at least one group")

@@ -14,7 +14,8 @@ import (
 func CountMembers(o *state.Organization, id directory.TeamID, now directory.Time) int {
 	var numbers []directory.Number
 	for _, group := range findTeamGroups(o, id) {
-		numbers = append(numbers, o.FilterEntitledMembers(group, o.CollectMembers(group.Number))...)
+		members := o.WithoutWithheld(group.Number, o.CollectMembers(group.Number))
+		numbers = append(numbers, o.FilterEntitledMembers(group, members)...)
 		numbers = append(numbers, o.FilterEntitledMembers(group, slices.Collect(o.RestoredMembers(group.Number, 0)))...)
 	}
 	for grant := range o.TeamGrants(id) {

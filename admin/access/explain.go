@@ -62,6 +62,7 @@ func addUnusedSources(o *state.Organization, user *directory.User, e *api.Access
 	for _, origin := range groups {
 		if group, ok := o.GroupByOrigin(origin); ok {
 			e.InNestedGroup = e.InNestedGroup || slices.Contains(indirect, group.Number)
+			e.InChangedGroup = e.InChangedGroup || o.IsMember(group.Number, user.Number) && o.IsWithheld(group, user.Number)
 			e.GroupsIgnored = e.GroupsIgnored || group.IsFromSignIn() && !o.GetsGroupsFrom(group.Connection, user)
 		}
 	}

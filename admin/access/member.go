@@ -93,7 +93,10 @@ func teamMemberSources(o *state.Organization, id directory.TeamID, now directory
 		for _, members := range groupMemberIterators(o) {
 			sources = append(sources, func(n directory.Number) iter.Seq[*directory.User] {
 				users := iterateActiveUsers(o, collections.Filter(members(group.Number, n), include))
-				return collections.Filter(users, func(user *directory.User) bool { return o.Rules().GroupAppliesTo(group, user) })
+				return collections.Filter(users, func(user *directory.User) bool {
+					isWithheld := o.IsWithheld(group, user.Number) && !o.IsRestoredMember(group.Number, user.Number)
+					return !isWithheld && o.Rules().GroupAppliesTo(group, user)
+				})
 			})
 		}
 	}

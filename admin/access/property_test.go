@@ -82,6 +82,9 @@ func deriveExpectedAccess(
 			!slices.Contains(slices.Collect(o.MembersOf(group.Number)), user.Number) {
 			continue
 		}
+		if change, ok := o.GroupIDChange(group.Origin()); ok && change.Withholds && !slices.Contains(change.Earlier, user.Number) {
+			continue
+		}
 		for _, mapping := range rules.Roles {
 			if mapping.Group == group.Origin() {
 				addRole(mapping.Role)

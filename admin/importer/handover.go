@@ -84,7 +84,7 @@ func (p *Part) buildHandoverFields(user *directory.User, r *personRow) (command.
 	if err != nil {
 		return command.UserFields{}, err
 	}
-	fields, _, err := p.Resources.ParseImportedUser(p.currentOrg(), resource)
+	fields, _, err := p.parseUser(resource)
 	return fields, err
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 )
@@ -172,4 +173,13 @@ func noteIgnoredAttributes(row *api.ImportOutcome, attributes []string) {
 	if len(attributes) > 0 {
 		addNote(row, "skipped attributes that are not in the organization's schemas: %s", strings.Join(attributes, ", "))
 	}
+}
+
+// parseUser parses a SCIM resource, and trims its names as SCIM does.
+func (p *Part) parseUser(resource []byte) (fields command.UserFields, ignored []string, err error) {
+	fields, ignored, err = p.Resources.ParseImportedUser(p.currentOrg(), resource)
+	if p.Draft.fork.Level() >= levels.V0_44 {
+		fields = fields.Trimmed()
+	}
+	return fields, ignored, err
 }

@@ -50,7 +50,7 @@ func (p *Part) importPerson(in *api.ImportPerson, row *api.ImportOutcome) error 
 	if len(in.Resource) > 0 {
 		var ignored []string
 		var err error
-		if r.UserFields, ignored, err = p.Resources.ParseImportedUser(p.currentOrg(), in.Resource); err != nil {
+		if r.UserFields, ignored, err = p.parseUser(in.Resource); err != nil {
 			return err
 		}
 		noteIgnoredAttributes(row, ignored)

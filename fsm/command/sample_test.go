@@ -243,7 +243,7 @@ func allSamples() []command.Payload {
 		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample},
 		movedTeamSamples, scimUserGroupSamples, profileSamples, profileUserSamples, []command.Payload{invitedNamesSample},
 		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample},
-		authorSamples)
+		authorSamples, []command.Payload{paddedUserSample})
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

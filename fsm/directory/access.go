@@ -43,10 +43,11 @@ type Reason struct {
 
 // Membership is a user's direct membership in a group.
 type Membership struct {
-	Group    *Group
-	Since    uint32        // Unix time in seconds; 0 if unknown
-	Restored uint64        // if an owner restored the membership, the seq of the loss; 0 if the membership comes from the IdP
-	Term     *RestoredTerm // set for a restored membership, from v0.43 on
+	Group      *Group
+	Since      uint32        // Unix time in seconds; 0 if unknown
+	Restored   uint64        // if an owner restored the membership, the seq of the loss; 0 if the membership comes from the IdP
+	Term       *RestoredTerm // set for a restored membership, from v0.43 on
+	IsWithheld bool          // whether the membership grants nothing yet; see GroupIDChange
 }
 
 // Facts gives Derive read access to an organization's data.
@@ -83,7 +84,7 @@ func (d *Deriver) Derive(rules *Rules, facts Facts, user *User, now Time) Access
 	}
 	if !rules.settings.Waiting {
 		for membership := range facts.MembershipsOf(user.Number) {
-			if rules.GroupAppliesTo(membership.Group, user) {
+			if !membership.IsWithheld && rules.GroupAppliesTo(membership.Group, user) {
 				a.addGroup(membership)
 			}
 		}

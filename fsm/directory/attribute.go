@@ -1,6 +1,7 @@
 package directory
 
 import (
+	"cmp"
 	"encoding/json"
 	"iter"
 	"slices"
@@ -93,7 +94,7 @@ func (o *Organization) DisclosedAttributes(user *User, list []string) (disclosed
 		return nil
 	}
 	for name, value := range user.AllAttributes() {
-		if ContainsAttribute(list, name) && !ContainsAttribute(o.Withheld, name) {
+		if value != blankJSON && ContainsAttribute(list, name) && !ContainsAttribute(o.Withheld, name) {
 			if disclosed == nil {
 				disclosed = make(Attributes)
 			}
@@ -103,7 +104,12 @@ func (o *Organization) DisclosedAttributes(user *User, list []string) (disclosed
 	return disclosed
 }
 
-// AllAttributes returns an iterator over the names and JSON values of the user's attributes.
+// blankJSON is the value of a name that consists of white space. AllAttributes cannot skip it,
+// because the ledger's events depend on which attributes a user has.
+const blankJSON = `""`
+
+// AllAttributes returns an iterator over the names and JSON values of the user's attributes. The
+// given and family names are trimmed.
 func (u *User) AllAttributes() iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
 		hasLocale, language := false, ""
@@ -115,6 +121,9 @@ func (u *User) AllAttributes() iter.Seq2[string, string] {
 				found := jsonValueAt(value, a.path[1:])
 				if a.name == "locale" {
 					found, hasLocale = extractLanguageTag(found), true
+				}
+				if name == "name" && found != "" {
+					found = cmp.Or(trimJSON(found), blankJSON)
 				}
 				if found != "" && !yield(a.name, found) {
 					return

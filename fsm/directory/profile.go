@@ -27,8 +27,12 @@ func (u *User) workEmail() string {
 	// The ledger cannot call Fold, so the address is taken from u.Emails. Without a primary address, that has the document's order.
 	var distinct []string
 	work := -1
+	areTrimmed := !slices.ContainsFunc(u.Emails, IsPadded) // Before v0.44, u.Emails kept the document's white space.
 	for element := range jsonElements(jsonValueAt(u.Attributes.Text(), []string{"emails"})) {
 		value := LowerASCII(jsonValueAt(element, []string{"value"}))
+		if areTrimmed {
+			value = trimJSON(value)
+		}
 		if value == "" {
 			continue
 		}

@@ -38,6 +38,8 @@ type User struct {
 	// address.
 	EmailUnverified bool
 
+	// The names and addresses have no white space around them. The exception is a user name from
+	// before v0.44 whose trimmed form belongs to another user.
 	UserName    string // original spelling, not case-folded (RFC 7643 §4.1.1)
 	UserNameKey string // Fold(UserName), unique in the organization
 	ExternalID  string // the IdP's own ID; case-sensitive, and not required to be unique (RFC 7643 §3.1)

@@ -2,6 +2,7 @@ package record
 
 import (
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/wire"
 )
 
@@ -44,4 +45,8 @@ func GroupIDChange(f wire.Fields, c *directory.GroupIDChange) {
 	wire.Text(f, &c.Former)
 	wire.Int(f, &c.At)
 	wire.Uint(f, &c.Version)
+	f.Later(levels.V0_44, func(f wire.Fields) {
+		f.Bool(&c.Withholds)
+		wire.DeltaList(f, &c.Earlier)
+	})
 }

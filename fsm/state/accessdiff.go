@@ -34,6 +34,11 @@ func (o *Organization) DiffAccess(old *Organization, next *directory.Rules) *Acc
 	diffTable(grants, old, o, func(g *directory.Grant) { addUser(g.User) })
 	diffTable(teams, old, o, func(t *directory.Team) { diff.Teams = append(diff.Teams, t.ID) })
 	diffTable(formerGroups, old, o, func(f *directory.FormerGroup) { addGroup(&f.Group) })
+	diffTable(groupIDChanges, old, o, func(c *directory.GroupIDChange) {
+		if group, ok := o.GroupByOrigin(c.Origin); ok {
+			addGroup(group)
+		}
+	})
 	tree.DiffRecords(&old.groups, &o.groups, func(a, b *directory.Group) {
 		if a == nil || b == nil || !o.access.rules.TreatsAlike(a, b) || !next.TreatsAlike(a, b) {
 			addGroup(cmp.Or(a, b))

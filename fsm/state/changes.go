@@ -258,7 +258,7 @@ func (o *Organization) canRecordAsJoined(group, member directory.Number) bool {
 // returns false if any user belongs to that team other than through the group.
 func (o *Organization) grantsOnlyOwnTeam(n directory.Number) bool {
 	group, ok := o.GroupByNumber(n)
-	if !ok || o.losses.restored.Len() > 0 {
+	if !ok || o.losses.restored.Len() > 0 || o.withholdingChange(group) != nil {
 		return false
 	}
 	for range o.TeamGrants(group.Team) {

@@ -63,6 +63,13 @@ func (s *State) newErasure(o *Organization, user, successor *directory.User) *er
 	if !e.isFullErasure() {
 		return e
 	}
+	if s.level >= levels.V0_44 { // The logs have these with the white space that SCIM has sent.
+		for _, name := range user.SentNames() {
+			if directory.IsPadded(name) && directory.TrimSpace(name) != "" {
+				e.addName(personName{value: name, isLogin: true}, successor)
+			}
+		}
+	}
 	for former := range o.FormerNamesOf(user.ID) {
 		e.addName(personName{value: former.Name, isLogin: !former.External}, successor)
 	}

@@ -107,6 +107,19 @@ func (s *State) putFormerName(o *Organization, user directory.ResourceID, name s
 	}
 }
 
+// AddTrimmedFormerNames lets sign-ins recognize the former names that have white space around them.
+// The padded names stay, because an erasure must still find them in the logs.
+func (s *State) AddTrimmedFormerNames(found *Organization) {
+	for _, former := range slices.Collect(formerNames.all(found)) {
+		trimmed := *former
+		trimmed.Name = directory.TrimSpace(former.Name)
+		if !former.External && trimmed.Name != "" && !found.HadName(former.User, trimmed.Name) {
+			o, _ := s.WritableOrganization(found.record.ID)
+			formerNames.Put(o, &trimmed)
+		}
+	}
+}
+
 func (c *checker) checkFormerNames(o *Organization) {
 	for former := range formerNames.all(o) {
 		c.assert(o.IsIDInUse(former.User), "user %s has a former name but does not exist", former.User)

@@ -100,7 +100,8 @@ func (o *Organization) MembershipsOf(member directory.Number) iter.Seq[directory
 			if row.member != member {
 				break
 			}
-			if group, ok := o.GroupByNumber(row.group); ok && !yield(directory.Membership{Group: group, Since: row.since}) {
+			group, ok := o.GroupByNumber(row.group)
+			if ok && !yield(directory.Membership{Group: group, Since: row.since, IsWithheld: o.IsWithheld(group, member)}) {
 				return
 			}
 		}

@@ -116,6 +116,18 @@ func (o *Organization) UserByName(key string) (*directory.User, bool) {
 	return o.usersByName.Get(&directory.User{UserNameKey: key})
 }
 
+// NameKeyFor returns the key that a case-folded user name from outside means. That is the trimmed
+// name, unless a user has kept exactly this white space.
+func (o *Organization) NameKeyFor(name string) string {
+	key := directory.TrimSpace(name)
+	if key != name {
+		if _, isKept := o.UserByName(name); isKept {
+			return name
+		}
+	}
+	return key
+}
+
 // UsersByNamePrefix iterates over the users whose case-folded userName starts with prefix, sorted bytewise by that
 // name.
 func (o *Organization) UsersByNamePrefix(prefix string) iter.Seq[*directory.User] {

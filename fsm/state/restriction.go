@@ -129,6 +129,9 @@ func (o *Organization) EndAbsence(id directory.ResourceID) {
 	}
 }
 
+// Absences iterates over all absences.
+func (o *Organization) Absences() iter.Seq[*directory.Absence] { return absences.all(o) }
+
 // AskedAbsences iterates over the absences of all Unconfirmed users, including the inactive and deleted ones.
 func (o *Organization) AskedAbsences() iter.Seq[*directory.Absence] {
 	return absences.indexTree(o, askedAbsences).All()

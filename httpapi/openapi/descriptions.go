@@ -355,7 +355,7 @@ var schemaDescriptions = map[string]string{
 	"GroupMoveChange":           "A request to apply previewed moves from groups from sign-ins to SCIM groups.",
 	"ChangedGroup":              "A mapped group whose externalId has changed.",
 	"ChangedGroups":             "The mapped groups whose externalId has changed.",
-	"GroupConfirmation":         "A request to end the warning about groups whose externalId has changed.",
+	"GroupConfirmation":         "A request to confirm groups whose externalId has changed.",
 	"TakeOver":                  "A request to transfer the mappings of deleted groups to new groups with the same names.",
 	"TakeoverConsent":           "A request to let SCIM take over users who have groups from sign-ins.",
 	"TakeoverPreview":           "The just-in-time users whose groups from sign-ins end if SCIM takes them over.",

@@ -216,9 +216,10 @@ type AccessExplanation struct {
 	Groups   []string   `json:"groups" doc:"The names of the groups that are mapped to the role or team."`
 	Access   UserAccess `json:"access" doc:"The part of the user's access that relates to the role or team."`
 
-	InNestedGroup bool `json:"in_nested_group,omitempty" doc:"Whether the user lacks the access, and is in a group inside one of the mapped groups. That grants nothing."`
-	HasSCIMRoles  bool `json:"has_scim_roles,omitempty" doc:"Whether the user lacks the access, and SCIM has sent the attribute roles for them. That grants nothing."`
-	GroupsIgnored bool `json:"groups_ignored,omitempty" doc:"Whether the user lacks the access, and groups from sign-ins that could grant it are ignored because SCIM manages the user. See a connection's groups.scim_users."`
+	InNestedGroup  bool `json:"in_nested_group,omitempty" doc:"Whether the user lacks the access, and is in a group inside one of the mapped groups. That grants nothing."`
+	InChangedGroup bool `json:"in_changed_group,omitempty" doc:"Whether the user has joined one of the mapped groups since its externalId changed. That counts only once an owner confirms the group."`
+	HasSCIMRoles   bool `json:"has_scim_roles,omitempty" doc:"Whether the user lacks the access, and SCIM has sent the attribute roles for them. That grants nothing."`
+	GroupsIgnored  bool `json:"groups_ignored,omitempty" doc:"Whether the user lacks the access, and groups from sign-ins that could grant it are ignored because SCIM manages the user. See a connection's groups.scim_users."`
 }
 
 // GroupWithoutTeam is a group that has no team because it does not match the group filter.

@@ -7,8 +7,8 @@ type GroupChangeOperations struct {
 	ListGroupMoves       Operation[None, GroupMoves]              `call:"GET /organizations/:id/access/group-moves" may:"administrator teams:read" doc:"List the groups from sign-ins whose team and mappings a SCIM group could take over" more:"A SCIM group matches if its externalId is the value that sign-ins send, or else if it has the same name. The list is empty while the mappings are on hold."`
 	PreviewGroupMoves    Operation[GroupMoveTrial, AccessPreview] `call:"POST /organizations/:id/access/group-moves/preview" may:"administrator teams:read" doc:"Preview who would gain or lose access if SCIM groups took over from groups from sign-ins" more:"This is a dry run."`
 	MoveGroups           Operation[GroupMoveChange, Access]       `call:"POST /organizations/:id/access/group-moves" may:"administrator teams:write" doc:"Move the teams and mappings of groups from sign-ins to their SCIM groups" is:"refuses=409" more:"Each team keeps its ID, and replaces the team of the SCIM group. Requires the digest returned by the preview. If the result would now differ from the preview, the request is rejected and the error includes a new preview."`
-	ListChangedGroups    Operation[None, ChangedGroups]           `call:"GET /organizations/:id/access/changed-groups" may:"administrator teams:read" doc:"List the mapped groups whose externalId has changed" more:"Such a group may be another group with the same name. It keeps its team and mappings, and is listed until an owner confirms it or it grants nothing."`
-	ConfirmChangedGroups Operation[GroupConfirmation, None]       `call:"POST /organizations/:id/access/changed-groups/confirm" may:"owner teams:write" doc:"Confirm that groups whose externalId has changed are mapped correctly" is:"refuses=409"`
+	ListChangedGroups    Operation[None, ChangedGroups]           `call:"GET /organizations/:id/access/changed-groups" may:"administrator teams:read" doc:"List the mapped groups whose externalId has changed" more:"Such a group may be another group with the same name. It grants nothing to new members until an owner confirms it, and is listed while it has a team or a mapping."`
+	ConfirmChangedGroups Operation[GroupConfirmation, None]       `call:"POST /organizations/:id/access/changed-groups/confirm" may:"owner teams:write" doc:"Confirm that groups whose externalId has changed are mapped correctly" is:"refuses=409" more:"Members who have joined since the change then get the teams and roles of the group."`
 }
 
 // MaxListedGroups limits GroupMoves and ChangedGroups to what one request can select.
@@ -56,9 +56,10 @@ type ChangedGroup struct {
 	ExternalID       string    `json:"external_id" doc:"The identity provider's current ID for the group."`
 	FormerExternalID string    `json:"former_external_id" doc:"The ID before the first change that no owner has confirmed."`
 	Changed          time.Time `json:"changed_at" doc:"When the ID last changed."`
+	Withholds        bool      `json:"withholds_access,omitempty" doc:"Whether the group grants nothing to members who have joined since the change. False for a change from before v0.44, or during the replacement of an identity provider."`
 }
 
-// GroupConfirmation is a request to end the warning about groups whose external ID has changed.
+// GroupConfirmation is a request to confirm groups whose external ID has changed.
 type GroupConfirmation struct {
 	Groups  []string `json:"groups" is:"required items=1000 length=128 text=word" doc:"The groups whose members you have checked, by their IDs in this region."`
 	Version uint64   `json:"version" is:"required max=9007199254740992" doc:"The version of the list that you reviewed. If one of the groups has changed since, the request fails with 409."`

@@ -51,6 +51,8 @@ type Health struct {
 	SyncStoppedSince     *time.Time           `json:"sync_stopped_since" doc:"The time of the last SCIM request, if the identity provider made requests on seven consecutive days, and then none for 72 hours. Otherwise null, as it is while directory sync is paused or off."`
 	GoogleProblems       []string             `json:"google_problems" is:"enum=consent_ended|suspended_has_access|failing|removals_held|plan_waits|consent_expires" doc:"The problems of the sync with Google Workspace, most urgent first."`
 
+	PaddedUsers []string `json:"padded_users,omitempty" doc:"The IDs of up to 100 users whose user name keeps the white space around it, because another user had the trimmed name at the upgrade to v0.44."`
+
 	SyncThrottling *SyncThrottling `json:"sync_throttling,omitempty" doc:"The SCIM requests of the last 24 hours that exceeded the rate limit, if there are any. They are not failures, because identity providers repeat them."`
 }
 

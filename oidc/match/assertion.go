@@ -67,7 +67,7 @@ func (m *matcher) mayHaveChangedHands(user *directory.User) bool {
 	}
 	isOther := func(other *directory.User) bool { return other.ID != user.ID }
 	hasOthersID := user.ExternalID != m.id.ExternalID && slices.ContainsFunc(append(m.holdersOfID(), m.leaversByExternalID()...), isOther)
-	knownAddresses := []string{"", m.link.Account.Email, directory.Fold(m.id.NameID)}
+	knownAddresses := []string{"", m.link.Account.Email, m.nameKey(m.id.NameID)}
 	hasKnownAddress := slices.Contains(knownAddresses, m.email) || hasName(user, m.email)
 	return hasOthersID || !hasKnownAddress || m.hasChangedKind(user)
 }

@@ -196,7 +196,7 @@ func isProvisionedAgain(user, deleted *directory.User) bool {
 
 // checkSubject checks a link whose subject is a name. The rules judge a NameID that can change hands, so it only gets a reason here.
 func (m *matcher) checkSubject(user *directory.User, link *directory.Link, outcome Outcome) Finding {
-	name := directory.Fold(subjectValue(m.connection.IsSAML(), link.Subject))
+	name := m.nameKey(subjectValue(m.connection.IsSAML(), link.Subject))
 	switch isPermanent := m.id.NameID == ""; {
 	case user.HasEmailAddress(name):
 		return Finding{}

@@ -54,7 +54,7 @@ func (m *matcher) isConfirmed(user *directory.User) bool {
 		return false
 	}
 	if !m.link.Account.Recorded { // The owner linked the account ahead of time, and knew only its NameID.
-		return m.link.Confirmed == m.o.Fingerprint(user, []string{directory.Fold(m.id.NameID)}, nil)
+		return m.link.Confirmed == m.o.Fingerprint(user, []string{m.nameKey(m.id.NameID)}, nil)
 	}
 	return m.link.Confirmed == m.o.Fingerprint(user, m.sentNames(), m.externalIDs())
 }
@@ -96,7 +96,7 @@ func (m *matcher) hasChangedKind(user *directory.User) bool {
 // decideLinkByName decides about a link by a NameID that can change hands. The link moves only to a user who has the NameID itself.
 func (m *matcher) decideLinkByName() *verdict {
 	user, _ := m.o.User(m.link.User)
-	name, other := directory.Fold(m.id.NameID), m.findOtherHolderOfID(user)
+	name, other := m.nameKey(m.id.NameID), m.findOtherHolderOfID(user)
 	if isPresent(user) && other == nil && m.keepsLink(user, name) && !m.hadOtherAccount(user) {
 		return admit(user, m.link.Evidence)
 	}
@@ -135,7 +135,7 @@ func (m *matcher) isStillUsers(user *directory.User, name string) bool {
 		return true
 	case hasName(user, name):
 		// Otherwise the alias may be a former primary address, which a new hire can have by now.
-		wasAliasBefore := m.link.Evidence == directory.EvidenceAlias || user.UserNameKey == directory.Fold(m.id.NameID)
+		wasAliasBefore := m.link.Evidence == directory.EvidenceAlias || user.UserNameKey == m.nameKey(m.id.NameID)
 		return wasAliasBefore && m.isExclusiveAlias(user, name)
 	}
 	return !m.o.HadName(user.ID, name) && m.findOtherOwner(user, name) == nil

@@ -58,7 +58,7 @@ func (m *matcher) hasSource(link *directory.Link, id directory.AccountID) bool {
 	case id.Source == directory.SourceNameID:
 		name, isName := strings.CutPrefix(link.Subject, directory.SubjectName)
 		user := m.o.UserIncludingDeleted(link.User)
-		return isName && user != nil && !m.hasOrHadName(user, directory.Fold(name))
+		return isName && user != nil && !m.hasOrHadName(user, m.nameKey(name))
 	}
 	value, isID := strings.CutPrefix(link.Subject, directory.SubjectID)
 	if source == "" {
@@ -70,7 +70,7 @@ func (m *matcher) hasSource(link *directory.Link, id directory.AccountID) bool {
 // reassignableName returns the case-folded NameID of a link, unless the link is known to be by a permanent ID.
 func (m *matcher) reassignableName(link *directory.Link) (string, bool) {
 	kind, name, _ := strings.Cut(link.Subject, ":")
-	return directory.Fold(name), m.connection.IsSAML() && link.Account.Source == "" && kind+":" != directory.SubjectID
+	return m.nameKey(name), m.connection.IsSAML() && link.Account.Source == "" && kind+":" != directory.SubjectID
 }
 
 // isSameAccount reports whether a user's link is the account's own, under another subject.

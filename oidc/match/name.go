@@ -117,14 +117,15 @@ func (m *matcher) isForeignLogin(user *directory.User) bool {
 // an email address, which proves nothing unless the identity provider has verified it.
 func (m *matcher) findByLogin() (users []*directory.User) {
 	for _, name := range m.id.UserNames {
-		key := directory.Fold(name)
+		key := m.nameKey(name)
+		name = directory.TrimSpace(name)
 		user, ok := m.o.UserByName(key)
 		if !ok || user.Source != directory.SourceSCIM || !m.trustsUserName(name, key) {
 			continue
 		}
 		isUnverified := user.EmailUnverified && key == user.Email()
 		// Only ASCII names match case-insensitively, because otherwise "ſ" would match "s".
-		if !isUnverified && (name == user.UserName || directory.IsASCII(name+user.UserName)) {
+		if stored := directory.TrimSpace(user.UserName); !isUnverified && (name == stored || directory.IsASCII(name+stored)) {
 			users = append(users, user)
 		}
 	}
@@ -210,10 +211,13 @@ func hasName(user *directory.User, name string) bool {
 	return name != "" && (user.UserNameKey == name || slices.Contains(user.Emails, name))
 }
 
+// nameKey returns the key under which a user would have a name that the identity provider has sent.
+func (m *matcher) nameKey(name string) string { return m.o.NameKeyFor(directory.Fold(name)) }
+
 // sentNames returns the account's logins and its address, case-folded.
 func (m *matcher) sentNames() (names []string) {
 	for _, name := range append([]string{m.address, m.id.NameID}, m.id.UserNames...) {
-		if key := directory.Fold(name); key != "" && !slices.Contains(names, key) {
+		if key := m.nameKey(name); key != "" && !slices.Contains(names, key) {
 			names = append(names, key)
 		}
 	}

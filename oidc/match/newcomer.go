@@ -100,7 +100,7 @@ func (m *matcher) hasRootAddress() bool {
 	if root == "" || root == m.email && m.id.EmailDenied {
 		return false
 	}
-	isRoot := func(name string) bool { return directory.Fold(name) == root }
+	isRoot := func(name string) bool { return m.nameKey(name) == root }
 	return root == m.email && m.id.EmailVerified || isRoot(m.id.NameID) || slices.ContainsFunc(m.id.UserNames, isRoot)
 }
 
@@ -147,10 +147,10 @@ func (m *matcher) chooseUserName() string {
 	if len(m.id.UserNames) == 0 || m.connection.IsSAML() {
 		return m.address
 	}
-	name := m.id.UserNames[0]
+	name := directory.TrimSpace(m.id.UserNames[0])
 	_, taken := m.o.UserByName(directory.Fold(name))
 	isInvalid := func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
-	if taken || len(name) > MaxAddress || strings.ContainsFunc(name, isInvalid) || isAddress(name) {
+	if taken || name == "" || len(name) > MaxAddress || strings.ContainsFunc(name, isInvalid) || isAddress(name) {
 		return m.address
 	}
 	return name

@@ -140,6 +140,11 @@ func (c *Compare) matchString(op Op, stored string) bool {
 		return satisfiesStringOp(op, stored, c.folded)
 	case op == Co:
 		return schema.ContainsFolded(stored, c.folded)
+	case op == Eq && c.ignoresPadding:
+		return schema.EqualsFolded(strings.TrimSpace(stored), strings.TrimSpace(c.folded))
+	case op.IsSubstring() && c.ignoresPadding:
+		stored = schema.Fold(stored)
+		return satisfiesStringOp(op, stored, c.folded) || satisfiesStringOp(op, strings.TrimSpace(stored), c.folded)
 	case op == Eq:
 		return schema.EqualsFolded(stored, c.folded)
 	}

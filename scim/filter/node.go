@@ -64,6 +64,8 @@ type Compare struct {
 	// The following fields hold the operand as a normalized string and as a parsed time.
 	folded string
 	when   time.Time
+
+	ignoresPadding bool // see IgnorePadding
 }
 
 // setString sets the operand to a string, and case-folds it unless the attribute is caseExact.

@@ -95,6 +95,9 @@ func (s Sort) StringKey(text string) Key {
 	if !a.CaseExact {
 		text = schema.Fold(text)
 	}
+	if s.ref.URN == "" && a.Name == "userName" { // The ledger orders users by their trimmed names.
+		text = strings.TrimSpace(text)
+	}
 	return Key{present: true, text: text}
 }
 

@@ -72,7 +72,7 @@ func (c *compiler) compileWithoutPath(v verb, within *schema.Schema, o schema.Ob
 		default:
 			err = c.compileAttribute(v, path, o[key])
 		}
-		if err != nil {
+		if err != nil && !c.skipsInvalid {
 			return err
 		}
 	}

@@ -113,6 +113,8 @@ type compiler struct {
 	steps  []step
 	// terms counts the comparisons in the document's member filters. The count must not exceed maxMemberTerms.
 	terms int
+	// skipsInvalid makes compileWithoutPath continue after an invalid attribute.
+	skipsInvalid bool
 }
 
 func newCompiler(rt *schema.ResourceType, d schema.Dialect) *compiler {

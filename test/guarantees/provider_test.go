@@ -304,7 +304,11 @@ func (sc *stepContext) pickSCIMMapping() scimMapping {
 
 // scimResource returns the person's SCIM resource. Resources of different versions have different titles.
 func (p *person) scimResource(mapping scimMapping, version int) object {
-	emails := []object{{"value": p.email(), "primary": true}}
+	pad := ""
+	if version == 3 {
+		pad = padding
+	}
+	emails := []object{{"value": pad + p.email(), "primary": true}}
 	for _, alias := range p.aliases {
 		if alias != p.mailbox {
 			emails = append(emails, object{"value": alias.String()})
@@ -312,8 +316,11 @@ func (p *person) scimResource(mapping scimMapping, version int) object {
 	}
 	own := p.marker.String()
 	return object{
-		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": mapping.userName(p),
+		"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:User", schemaURN}, "userName": mapping.userName(p) + pad,
 		"externalId": mapping.externalID(p), "displayName": "Name " + own, "emails": emails, "active": true,
 		"title": fmt.Sprint("title.", own, version), schemaURN: object{"a0": "a0." + own},
 	}
 }
+
+// padding is the white space around some names and addresses. It must make no difference.
+const padding = "\u00a0"

@@ -74,11 +74,13 @@ type action struct {
 	// and restrictions that may be lifted.
 	chosen []string
 	// removed is the ID of a user whom the identity provider deactivated or deleted.
-	removed  string
-	global   bool    // the action may change any organization
-	about    *person // the person for whom any new user is created
-	unlinked account // whose links are deleted; one of the fields is empty for all connections or for all active users
-	signIn   *signInAttempt
+	removed string
+	// hasInvalidChange is set if the request has a fault that must not stop the removal.
+	hasInvalidChange bool
+	global           bool    // the action may change any organization
+	about            *person // the person for whom any new user is created
+	unlinked         account // whose links are deleted; one of the fields is empty for all connections or for all active users
+	signIn           *signInAttempt
 	// successor is the person whose values SCIM writes to the chosen user, who was somebody else's.
 	successor *person
 	ifFailed  *failure // what a SCIM request or an identity assertion leaves in a log if it fails
@@ -228,7 +230,10 @@ func (sc *stepContext) sendAndCheck(operation, description string, body any, sen
 	if a.response.isSuccess() {
 		sc.succeeded[operation]++
 	} else {
-		a.chosen, a.removed, a.unlinked, a.successor, a.ownersWord = nil, "", account{}, nil, ownersWord{}
+		a.chosen, a.unlinked, a.successor, a.ownersWord = nil, account{}, nil, ownersWord{}
+		if !a.hasInvalidChange || a.response.status != http.StatusBadRequest {
+			a.removed = ""
+		}
 		sc.trace[line] += fmt.Sprintf(" %.100s", a.response.decodeJSON().getString("detail"))
 	}
 	sc.checkGuarantees(&a)

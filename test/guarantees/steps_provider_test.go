@@ -60,7 +60,7 @@ func (sc *stepContext) callSCIM(method, resource, id string, body any) {
 	}
 	sc.next = intent
 	if resource == "Users" && body != nil {
-		sc.next.ifFailed = &failure{user: id, names: strings.Split(mustEncodeJSON(body), `"`)}
+		sc.next.ifFailed = &failure{user: id, names: strings.Split(strings.ReplaceAll(mustEncodeJSON(body), padding, ""), `"`)}
 	}
 	actual := sc.withActor(idp).sendAndCheck("SCIM "+method+" "+resource, method+" "+path, body, func() response {
 		return sc.send(sc.region, idp, method, sc.scimPath(path), body)
@@ -110,8 +110,11 @@ var providerSteps = []stepKind{
 	{5, func(sc *stepContext) {
 		user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
 		sc.next.removed = user.id()
-		sc.callSCIM(http.MethodPatch, "Users", user.id(),
-			newPatch(replaceOp("active", false), replaceOp("title", "title."+sc.personOf(user).marker.String()+"left")))
+		other := replaceOp("title", "title."+sc.personOf(user).marker.String()+"left")
+		if sc.now.sync == nil && sc.randomBool(30) { // The Google sync accepts no requests from others.
+			sc.next.hasInvalidChange, other["path"] = true, "title["
+		}
+		sc.callSCIM(http.MethodPatch, "Users", user.id(), newPatch(replaceOp("active", false), other))
 	}},
 	{2, func(sc *stepContext) {
 		id := sc.pickResource("user", fieldIs("active", false)).id()

@@ -65,7 +65,8 @@ func (sc *stepContext) moveToSCIMGroup() {
 	}
 }
 
-// changeGroupID gives a mapped SCIM group two external IDs in a row. It must then be reported until an owner confirms it.
+// changeGroupID gives a mapped SCIM group two external IDs in a row. Until an owner confirms it, it must be
+// reported, and grant nothing to a new member.
 func (sc *stepContext) changeGroupID() {
 	group := pick(sc, sc.now.filterResources("group", fieldIs("connection", nil), func(group object) bool {
 		return len(group.getStrings("roles"))+len(group.getObjects("teams")) > 0
@@ -85,9 +86,24 @@ func (sc *stepContext) changeGroupID() {
 	if !slices.ContainsFunc(changed, fieldIs("id", group.id())) {
 		sc.fail(signInGroups, "a mapped group has another external ID, and is not reported", "%s", mustEncodeJSON(group))
 	}
+	sc.joinChangedGroup(group)
 	isConfirmed := sc.runOperation(do.ConfirmChangedGroups.Spec, object{"groups": []string{group.id()}, "version": list["version"]}).isSuccess()
 	if changed, _ = sc.readAsOperator(path, "groups"); slices.ContainsFunc(changed, fieldIs("id", group.id())) == isConfirmed {
 		sc.fail(signInGroups, "the report of a changed group does not follow its confirmation", "confirmed: %t", isConfirmed)
+	}
+}
+
+func (sc *stepContext) joinChangedGroup(group object) {
+	user := pick(sc, sc.now.filterResources("user", fieldIs("source", "scim"))...)
+	isReplacing := sc.send(sc.region, operator, http.MethodGet, operationPath(do.GetReplacement.Spec, sc.id), nil).isSuccess()
+	if user == nil || isReplacing || sc.now.sync != nil {
+		return
+	}
+	sc.newSubstep().callSCIM(http.MethodPatch, "Groups", group.id(), newPatch(object{
+		"op": "add", "path": "members", "value": []object{{"value": sc.scimIDOf(user.id())}},
+	}))
+	if now := sc.now.findResource("user", user.id()); hasMoreAccess(now, user) {
+		sc.fail(signInGroups, "a group with another external ID grants access before its confirmation", "%s", mustEncodeJSON(now))
 	}
 }
 

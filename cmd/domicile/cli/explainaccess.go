@@ -63,6 +63,9 @@ func describeMissingAccess(explanation *api.AccessExplanation) string {
 	case "not_provisioned":
 		return mapped + ", but group mappings apply only to users provisioned by the identity provider"
 	}
+	if explanation.InChangedGroup {
+		return mapped + ", but the user's membership counts only once an owner confirms the group's new external ID; see 'domicile group changed'"
+	}
 	if explanation.InNestedGroup {
 		return mapped + ", but the user is not directly in " + pronoun
 	}
