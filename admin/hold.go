@@ -140,7 +140,7 @@ func findQuestion(view *state.View, o *state.Organization, id string) (question,
 		if user.Is(directory.Unconfirmed) {
 			return newUserQuestion(o, user), nil
 		}
-		if q, ok := findTwinQuestion(o, user); ok {
+		if q, ok := findTwinQuestion(view, o, user); ok {
 			return q, nil
 		}
 	}
@@ -161,7 +161,7 @@ func (s *Service) listHolds(ctx context.Context, call api.Call, in api.HoldQuery
 	}
 	var all []question
 	if candidate := directory.ResourceID(in.Candidate); in.Cause == directory.HoldTwin.String() {
-		all = listTwinQuestions(o, candidate)
+		all = listTwinQuestions(view, o, candidate)
 	} else {
 		all = listQuestions(view, o, candidate)
 	}
@@ -210,8 +210,8 @@ var holdCauseTexts = map[directory.HoldCause]string{
 	directory.HoldGoogleAccount:     "The Google Workspace sync has found an account that may be this user's.",
 	directory.HoldBlockedPerson:     "The new user has the account or the primary address of a person whom an owner has blocked.",
 	directory.HoldErasedAccount:     "The account belonged to a user who was erased.",
-	directory.HoldTwin:              "The user has the primary address or the account ID of a user whom the identity provider manages.",
-	directory.HoldTwinOfLeaver:      "The user has the primary address or the account ID of a user whom the identity provider has removed.",
+	directory.HoldTwin:              "The user has an address or the account ID of a user whom the identity provider manages.",
+	directory.HoldTwinOfLeaver:      "The user has an address or the account ID of a user who was removed by the identity provider, or blocked.",
 }
 
 func (s *Service) toAPIHold(call api.Call, view *state.View, o *state.Organization, q question) api.Hold {

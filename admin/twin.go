@@ -18,12 +18,12 @@ func newLeaversTwinQuestion(o *state.Organization, user *directory.User) questio
 }
 
 // findTwinQuestion returns the question about a twin who still has access. An unconfirmed user has a more urgent one under the same ID.
-func findTwinQuestion(o *state.Organization, user *directory.User) (question, bool) {
+func findTwinQuestion(view *state.View, o *state.Organization, user *directory.User) (question, bool) {
 	if user.Is(directory.Unconfirmed | directory.Blocked) {
 		return question{}, false
 	}
 	q := question{id: string(user.ID), version: user.Version, cause: directory.HoldTwin, first: user.Created, user: user}
-	for _, provisioned := range o.ProvisionedTwinsOf(user) {
+	for _, provisioned := range o.ProvisionedTwinsOf(user, view.Level()) {
 		q.twins = append(q.twins, provisioned.ID)
 		q.version, q.first = max(q.version, provisioned.Version), max(q.first, provisioned.Created)
 	}
@@ -32,15 +32,15 @@ func findTwinQuestion(o *state.Organization, user *directory.User) (question, bo
 
 // listTwinQuestions is like listQuestions, but for the twins who still have access. Nobody waits for these answers, and finding them
 // visits many users, so they have a list of their own.
-func listTwinQuestions(o *state.Organization, only directory.ResourceID) (all []question) {
+func listTwinQuestions(view *state.View, o *state.Organization, only directory.ResourceID) (all []question) {
 	var users []*directory.User
 	if only == "" {
-		users = o.Twins()
+		users = o.Twins(view.Level())
 	} else if user, ok := o.User(only); ok {
-		users = append(o.TwinsOf(user), user)
+		users = append(o.TwinsOf(user, view.Level()), user)
 	}
 	for _, user := range users {
-		if q, ok := findTwinQuestion(o, user); ok {
+		if q, ok := findTwinQuestion(view, o, user); ok {
 			all = append(all, q)
 		}
 	}

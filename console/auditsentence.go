@@ -262,7 +262,7 @@ var auditEvents = map[string]string{
 	"user.changed":                       "{actor} updated {subject}",
 	"user.removed_from_group":            "{actor} removed {subject} from a group",
 	"user.cleared":                       "{actor} answered that {subject} is not someone who was blocked",
-	"user.twin_stopped":                  "{subject} became inactive, because {actor} removed a user who may be the same person",
+	"user.twin_stopped":                  "{subject} became inactive, because {actor} removed or blocked a user who may be the same person",
 	"user.twin_cleared":                  "{actor} answered that {subject} and a user from directory sync are different people",
 	"user.twin_deactivated":              "{actor} answered that {subject} is someone who has left",
 	"user.confirmed":                     "{actor} confirmed that {subject} is the same person as before",

@@ -94,11 +94,11 @@ var holdCauses = map[string]holdCause{
 	},
 	"twin": {
 		"One person with two users",
-		"The user has the primary address or the account ID of a user from directory sync. If your identity provider removes that user, this one becomes inactive until you answer.",
+		"The user has an address or the account ID of a user from directory sync. If your identity provider removes that user, or you block them, this one becomes inactive until you answer.",
 	},
 	"twin_of_leaver": {
 		"Second user of someone who has left",
-		"The user has the primary address or the account ID of a user whom your identity provider has deactivated or deleted. The user stays inactive until you answer.",
+		"The user has an address or the account ID of a user from directory sync who was deactivated, deleted or blocked. The user stays inactive until you answer.",
 	},
 }
 

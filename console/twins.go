@@ -18,7 +18,7 @@ func (h holdView) IsAboutTwin() bool {
 // IsAboutLeaversTwin reports whether directory sync has removed that other user.
 func (h holdView) IsAboutLeaversTwin() bool { return h.Cause == directory.HoldTwinOfLeaver.String() }
 
-const sameAsLeaverText = "The user is deactivated, like the user whom your identity provider has removed."
+const sameAsLeaverText = "The user is deactivated, and stays so if the other user returns."
 
 // SameAsLeaverText says in English what the answer "same person" does to a leaver's twin.
 func (holdView) SameAsLeaverText() string { return sameAsLeaverText }

@@ -38,6 +38,7 @@ func (tx *txn) answerAboutBlockedPerson(o *state.Organization, user *directory.U
 	}
 	tx.state.RememberBlockedPerson(o, user)
 	tx.audit("user.blocked", string(user.ID), "")
+	tx.stopTwinsOfBlocked(o, user)
 	return tx.resultForChange(user.Created), nil
 }
 

@@ -51,11 +51,18 @@ func stoppedBreakGlassError() *directory.Error {
 }
 
 // markEarlierLeavers is a migration. It must not run again for an organization, because that would undo what owners have cleared.
-func (tx *txn) markEarlierLeavers() {
+func (tx *txn) markEarlierLeavers() { tx.migrateBreakGlassAccounts(tx.state.MarkEarlierLeavers) }
+
+// markAliasesOfEarlierLeavers is such a migration too.
+func (tx *txn) markAliasesOfEarlierLeavers() {
+	tx.migrateBreakGlassAccounts((*state.Organization).MarkAliasesOfEarlierLeavers)
+}
+
+func (tx *txn) migrateBreakGlassAccounts(migrate func(*state.Organization)) {
 	for _, found := range slices.Collect(tx.state.Organizations()) {
 		if len(found.Record().BreakGlass) > 0 {
 			o, _ := tx.state.WritableOrganization(found.Record().ID)
-			tx.state.MarkEarlierLeavers(o)
+			migrate(o)
 		}
 	}
 }
@@ -63,5 +70,8 @@ func (tx *txn) markEarlierLeavers() {
 func (tx *txn) markLeaversOfOlderArchive(a *state.ArrivingOrganization) {
 	if a.Level() < levels.V0_43 && tx.state.Level() >= levels.V0_43 {
 		tx.state.MarkEarlierLeavers(a.Organization)
+	}
+	if a.Level() < levels.V0_44 && tx.state.Level() >= levels.V0_44 {
+		a.Organization.MarkAliasesOfEarlierLeavers()
 	}
 }

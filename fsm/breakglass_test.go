@@ -78,7 +78,7 @@ func TestBreakGlass_stopsWithItsUserAndReturnsWithThem(t *testing.T) {
 	}
 }
 
-func TestBreakGlass_isFoundByUserNameOrPrimaryAddressOnly(t *testing.T) {
+func TestBreakGlass_isFoundByAnyAddressOfTheUser(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		emails []string
@@ -86,7 +86,9 @@ func TestBreakGlass_isFoundByUserNameOrPrimaryAddressOnly(t *testing.T) {
 	}{
 		{"it@acme.example", []string{"cy@acme.example"}, directory.BreakGlassStopped},
 		{"cy", []string{"it@acme.example"}, directory.BreakGlassStopped},
-		{"cy", []string{"cy@acme.example", "it@acme.example"}, directory.BreakGlassActive},
+		{"cy", []string{"cy@acme.example", "it@acme.example"}, directory.BreakGlassStopped},
+		{"cy", []string{"cy@home.example", "it@acme.example"}, directory.BreakGlassStopped},
+		{"cy", []string{"cy@acme.example"}, directory.BreakGlassActive},
 	} {
 		l := newBreakGlassLedger(t, levels.Max)
 		l.setBreakGlass("root@acme.example", "it@acme.example")
@@ -95,6 +97,36 @@ func TestBreakGlass_isFoundByUserNameOrPrimaryAddressOnly(t *testing.T) {
 		}})
 		l.mustApply("acme", &command.DeleteUser{ID: "cy"})
 		l.wantBreakGlass("it@acme.example", c.want)
+	}
+}
+
+func (l *ledger) giveAlias(i int, alias string) {
+	fields := testUserFields(i, true)
+	fields.Emails = append(fields.Emails, alias)
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(i), UserFields: fields})
+}
+
+func TestBreakGlass_stopsAtAnAliasInASubdomain(t *testing.T) {
+	l := newBreakGlassLedger(t, levels.Max)
+	l.setBreakGlass("root@acme.example", "it@admin.acme.example")
+	l.giveAlias(0, "it@admin.acme.example")
+	l.mustApply("acme", &command.DeleteUser{ID: userID(0)})
+	l.wantBreakGlass("it@admin.acme.example", directory.BreakGlassStopped)
+}
+
+func TestBreakGlass_atTheAliasOfAnEarlierLeaverWorksUntilItIsReviewed(t *testing.T) {
+	for _, level := range []uint64{levels.V0_42, levels.V0_43} {
+		for _, leave := range []command.Payload{setBlocked(0, true), &command.DeleteUser{ID: userID(0)}} {
+			l := newBreakGlassLedger(t, level)
+			l.setBreakGlass("root@acme.example", "it@acme.example")
+			l.giveAlias(0, "it@acme.example")
+			l.mustApply("acme", leave)
+			l.wantBreakGlass("it@acme.example", directory.BreakGlassActive)
+			l.mustApply("", &command.RaiseLevel{Level: levels.V0_44})
+			l.wantBreakGlass("it@acme.example", directory.BreakGlassUnreviewed)
+			l.mustApply("acme", &command.ClearBreakGlassMark{Email: "it@acme.example"})
+			l.moveAcme(t).wantBreakGlass("it@acme.example", directory.BreakGlassActive)
+		}
 	}
 }
 

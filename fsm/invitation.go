@@ -124,13 +124,13 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	tx.state.RemoveInvitedUser(o, old, next)
 }
 
-// cancelInvitations removes the pending invitations of a user whom the identity provider deactivated or deleted.
+// cancelInvitations removes the pending invitations of a user whom the identity provider deactivated or deleted, or an owner blocked.
 func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory.User) {
 	if deprovisioned.Source != directory.SourceSCIM {
 		return
 	}
 	for _, user := range findInvitedUsers(o, deprovisioned.UserNameKey, deprovisioned.Emails) {
-		tx.state.RemoveInvitedUser(o, user, nil)
+		tx.state.CancelInvitation(o, user)
 	}
 }
 

@@ -19,11 +19,25 @@ func (tx *txn) findTwinsOfLeaver(o *state.Organization, records ...*directory.Us
 		return nil
 	}
 	for _, record := range records {
-		for _, twin := range o.TwinsOf(record) {
-			found = append(found, twin.ID)
-		}
+		found = append(found, tx.findTwins(o, record)...)
 	}
 	return found
+}
+
+func (tx *txn) findTwins(o *state.Organization, user *directory.User) (found []directory.ResourceID) {
+	for _, twin := range o.TwinsOf(user, tx.state.Level()) {
+		found = append(found, twin.ID)
+	}
+	return found
+}
+
+// stopTwinsOfBlocked lets an owner's block reach as far as a deactivation by the identity provider.
+// That includes the open invitations, each of which would become a twin once it is accepted.
+func (tx *txn) stopTwinsOfBlocked(o *state.Organization, user *directory.User) {
+	if tx.state.Level() >= levels.V0_44 {
+		tx.cancelInvitations(o, user)
+		tx.stopTwins(o, user.ID, tx.findTwins(o, user))
+	}
 }
 
 // stopTwins makes a leaver's twins unconfirmed. Call it after the leaver has lost access, because they may have been an owner.
@@ -58,7 +72,7 @@ func (tx *txn) releaseTwins(o *state.Organization, user *directory.User) {
 // separateTwins stores that a user is none of the given SCIM users, whether or not those have left.
 func (tx *txn) separateTwins(o *state.Organization, user *directory.User, c *command.ConfirmUser) (command.Result, *directory.Error) {
 	var twins []directory.ResourceID
-	for _, provisioned := range o.ProvisionedTwinsOf(user) {
+	for _, provisioned := range o.ProvisionedTwinsOf(user, tx.state.Level()) {
 		twins = append(twins, provisioned.ID)
 	}
 	for _, row := range o.TwinQuestionsAbout(user.ID) {

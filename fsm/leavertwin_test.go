@@ -54,22 +54,98 @@ func TestTwin_stopsWithEveryKindOfRemoval(t *testing.T) {
 	}
 }
 
-func TestTwin_isNobodyWithAnAliasOrAnAddressElsewhere(t *testing.T) {
-	for name, emails := range map[string][2][]string{
-		"alias":               {{"ann@acme.example", "team@acme.example"}, {"team@acme.example"}},
-		"outside the domains": {{"ann@else.example"}, {"ann@else.example"}},
+func TestTwin_sharesAnyAddressInTheDomains(t *testing.T) {
+	const ann, other = "ann@acme.example", "e77@acme.example"
+	for name, c := range map[string]struct {
+		userName     string
+		leaver, twin []string
+		isTwin       bool
+	}{
+		"the leaver's alias":     {"e77", []string{other, ann}, []string{ann}, true},
+		"the twin's alias":       {"e77", []string{ann}, []string{other, ann}, true},
+		"a derived work address": {"e77", []string{"ann@home.example", ann}, []string{ann}, true},
+		"a derived user name":    {ann, nil, []string{ann}, true},
+		"an address elsewhere":   {"e77", []string{"ann@else.example"}, []string{"ann@else.example"}, false},
+		"an alias elsewhere":     {"e77", []string{other, "ann@else.example"}, []string{"ann@else.example"}, false},
 	} {
-		t.Run(name, func(t *testing.T) {
-			l := newLedgerAtMaxLevel(t).withTwins()
-			for i, addresses := range emails {
-				fields := testUserFields(i, true)
-				fields.Emails = addresses
-				l.mustApply("acme", &command.ReplaceUser{ID: userID(i), UserFields: fields})
+		for _, level := range []uint64{levels.V0_43, levels.Max} {
+			l := newLedgerAtLevel(t, level, 0).withTwins()
+			leaver, twin := testUserFields(0, true), testUserFields(1, true)
+			leaver.UserName, leaver.UserNameKey, leaver.Emails, twin.Emails = c.userName, c.userName, c.leaver, c.twin
+			l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: leaver})
+			l.mustApply("acme", &command.ReplaceUser{ID: userID(1), UserFields: twin})
+			want, o := c.isTwin && level >= levels.V0_44, l.organization("acme")
+			user, _ := o.User(userID(1))
+			if isListed := len(o.ProvisionedTwinsOf(user, level)) > 0; isListed != want {
+				t.Errorf("%s at level %d: the twin is listed: %t", name, level, isListed)
 			}
 			l.applyAsProvider(&command.DeleteUser{ID: userID(0)})
-			l.assertStatus(1, true, true)
-		})
+			l.assertStatus(1, !want, true)
+		}
 	}
+}
+
+func TestTwin_stopsWithABlockAndReturnsWithItsEnd(t *testing.T) {
+	l := newLedgerAtMaxLevel(t).withTwins()
+	l.mustApply("acme", l.signInCommand(1, 1))
+	l.mustApply("acme", setBlocked(0, true))
+	if l.hasSession(1) {
+		t.Error("the twin's session remains")
+	}
+	l.setLeaverActive(false)
+	l.setLeaverActive(true) // SCIM does not lift a block.
+	l = l.moveAcme(t)
+	l.assertStatus(1, false, true)
+	l.mustApply("acme", setBlocked(0, false))
+	l.assertStatus(1, true, true)
+	l.assertConsistent()
+}
+
+func TestTwin_staysOutIfTheUnblockedUserHasLeft(t *testing.T) {
+	l := newLedgerAtMaxLevel(t).withTwins()
+	l.mustApply("acme", setBlocked(0, true))
+	l.setLeaverActive(false)
+	l.mustApply("acme", setBlocked(0, false))
+	l.assertStatus(1, false, true)
+}
+
+func TestTwin_stopsWhenAnAnswerBlocksTheOtherUser(t *testing.T) {
+	l := newLedgerAtMaxLevel(t).withTwins()
+	l.provision(2, "", true)
+	l.mustApply("acme", setBlocked(2, true))
+	l.mustApply("acme", &command.DeleteUser{ID: userID(2)})
+	again := testUserFields(2, true)
+	again.Emails = append(again.Emails, testUserFields(1, true).Emails...)
+	l.mustApply("acme", &command.CreateUser{ID: userID(3), Source: directory.SourceSCIM, UserFields: again})
+	l.assertStatus(1, true, true)
+	l.mustApply("acme", &command.ConfirmUser{ID: userID(3)})
+	l.assertStatus(1, false, true)
+	l.assertConsistent()
+}
+
+func TestTwin_isExemptFromABlockBeforeTheUpgrade(t *testing.T) {
+	l := newLedgerAtLevel(t, levels.V0_43, 0).withTwins()
+	l.mustApply("acme", setBlocked(0, true))
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_44})
+	l.setLeaverActive(true)
+	l.assertStatus(1, true, true)
+}
+
+func TestBlock_cancelsAnOpenInvitationAndRemembersItsReferenceID(t *testing.T) {
+	l := newLedgerAtMaxLevel(t)
+	l.provision(0, leaversExternalID, true)
+	invitation := &command.CreateUser{ID: userID(1), Source: directory.SourceInvited, UserFields: testUserFields(1, true)}
+	invitation.ReferenceID = "4711"
+	l.mustApply("acme", invitation)
+	l.setLeaverActive(true)
+	l.mustApply("acme", setBlocked(0, true))
+	if _, exists := l.organization("acme").User(userID(1)); exists {
+		t.Error("the invitation is still open")
+	}
+	if !l.fsm.View().IsErasedIdentity("acme", "4711", "") {
+		t.Error("the reference ID is forgotten")
+	}
+	l.assertConsistent()
 }
 
 func TestTwin_isExemptAsTheLastOwner(t *testing.T) {

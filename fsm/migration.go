@@ -39,6 +39,7 @@ var migrations = []migration{
 	{level: levels.V0_44, ledger: func(tx *txn) { tx.recordWebhookAuthors("") }},
 	{level: levels.V0_44, organization: (*txn).recordAuthors},
 	{level: levels.V0_44, organization: (*txn).spendEarlierSetupLinks},
+	{level: levels.V0_44, ledger: (*txn).markAliasesOfEarlierLeavers},
 }
 
 // writing wraps a migration that changes the organization. The others spare the ledger a copy of each one.

@@ -315,6 +315,9 @@ var replays = []replay{
 		"raise_level_26", "create_organization", "create_user", "create_key_4", "put_webhook", "raise_level_27",
 		"create_key_5", "create_token_3", "put_webhook_6", "delete_key_2", "update_organization",
 	}},
+	{"replay_27_twins", false, []string{ // a block reaches the twin and the break-glass account at two aliases
+		"raise_level_27", "create_organization", "update_organization_6", "create_user_3", "create_user_16", "block_user",
+	}},
 	{"replay_27", false, []string{"raise_level_26", "create_organization", "create_user", "raise_level_27"}},
 }
 

@@ -127,6 +127,7 @@ func blockUser(tx *txn, o *state.Organization, b *command.BlockUser) (command.Re
 	tx.state.RememberBlockedPerson(o, user)
 	tx.setRestrictions(o, user, user.Restrictions|directory.Blocked, directory.HoldRefused)
 	tx.audit("user.blocked", string(b.ID), "")
+	tx.stopTwinsOfBlocked(o, user)
 	return tx.resultForChange(user.Created), nil
 }
 

@@ -47,7 +47,7 @@ func TestMigration_trimsStoredUsers(t *testing.T) {
 				t.Errorf("%s has the key %q and the address %q", id, user.UserNameKey, user.Email())
 			}
 		}
-		if twins := o.Twins(); len(twins) != 1 || twins[0].ID != "ann again" || !twins[0].Active {
+		if twins := o.Twins(levels.Max); len(twins) != 1 || twins[0].ID != "ann again" || !twins[0].Active {
 			t.Errorf("the twins are %+v", twins)
 		}
 		if !o.HadName("renamed", "di@acme.example") {

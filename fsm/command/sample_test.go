@@ -243,7 +243,7 @@ func allSamples() []command.Payload {
 		scimCreateSamples, breakGlassSamples, decisionSamples, []command.Payload{namesakeSample},
 		movedTeamSamples, scimUserGroupSamples, profileSamples, profileUserSamples, []command.Payload{invitedNamesSample},
 		vouchingSamples, agentSettingsSamples, []command.Payload{clientAssertionSample, secretDaysSample, linkBatchSample},
-		authorSamples, []command.Payload{paddedUserSample})
+		authorSamples, []command.Payload{paddedUserSample, aliasSample})
 }
 
 // sampleNumber returns the 1-based position of p among the samples of its kind.

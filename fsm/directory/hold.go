@@ -49,7 +49,7 @@ const (
 	HoldErasedAccount HoldCause = 11
 	// HoldTwin means that a user may be the same person as a SCIM user. The question is derived, and stops no sign-in.
 	HoldTwin HoldCause = 12
-	// HoldTwinOfLeaver means that a user is Unconfirmed because SCIM has removed such a user. The question is a Twin.
+	// HoldTwinOfLeaver means that a user is Unconfirmed because such a user was removed or blocked. The question is a Twin.
 	HoldTwinOfLeaver HoldCause = 13
 )
 

@@ -4,6 +4,6 @@ package directory
 type Twin struct {
 	User        ResourceID
 	Provisioned ResourceID // the SCIM user, who may have been erased
-	// Asked is when the SCIM user was removed, which makes User Unconfirmed. It is 0 if an owner has said that they are different people.
+	// Asked is when the SCIM user was removed or blocked, which makes User Unconfirmed. It is 0 if an owner has said that they are different people.
 	Asked Time
 }

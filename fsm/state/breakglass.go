@@ -58,13 +58,24 @@ func (o *Organization) hasRootOrActiveOwner() bool {
 	return o.record.RootEmail != "" || o.HasActiveOwner("", 0)
 }
 
-// MarkBreakGlassAccounts marks the accounts at a user's user name and primary address, and ends their sessions and enrollment links.
+// MarkBreakGlassAccounts marks the accounts at a user's user name and addresses, and ends their
+// sessions and enrollment links. Such accounts exist only in or below the organization's domains.
 func (s *State) MarkBreakGlassAccounts(o *Organization, user *directory.User) {
+	s.markBreakGlassAccounts(o, user, func(address string) bool {
+		return user.HasEmailAddress(address) || s.level >= levels.V0_44 && isAliasOf(user, address)
+	})
+}
+
+func isAliasOf(user *directory.User, address string) bool {
+	return !user.HasEmailAddress(address) && slices.Contains(user.Emails, address)
+}
+
+func (s *State) markBreakGlassAccounts(o *Organization, user *directory.User, isUsers func(address string) bool) {
 	if s.level < levels.V0_43 || user.Source == directory.SourceRoot {
 		return
 	}
 	for _, address := range o.record.BreakGlass {
-		if !user.HasEmailAddress(address) {
+		if !isUsers(address) {
 			continue
 		}
 		o.putBreakGlassMark(address, user.ID, false)
@@ -109,19 +120,34 @@ func (o *Organization) ClearBreakGlassMarksOf(user directory.ResourceID) {
 func (s *State) MarkEarlierLeavers(o *Organization) {
 	for _, address := range o.record.BreakGlass {
 		for _, user := range o.usersWithoutAccessAt(address) {
-			if !o.HasBlock(user.ID) {
+			if user.HasEmailAddress(address) && !o.HasBlock(user.ID) {
 				o.putBreakGlassMark(address, user.ID, true)
 			}
 		}
 	}
 	for block := range blocks.all(o) {
 		if user := o.UserIncludingDeleted(block.User); user != nil {
-			s.MarkBreakGlassAccounts(o, user)
+			s.markBreakGlassAccounts(o, user, user.HasEmailAddress)
 		}
 	}
 }
 
-// usersWithoutAccessAt returns the inactive and the deleted users who have an address as their user name or primary address.
+// MarkAliasesOfEarlierLeavers migrates an organization from before v0.44. The marks are advisory,
+// and accounts that have a mark get no other, so that the upgrade stops no account.
+func (o *Organization) MarkAliasesOfEarlierLeavers() {
+	for _, address := range o.record.BreakGlass {
+		if len(o.BreakGlassMarks(address)) > 0 {
+			continue
+		}
+		for _, user := range o.usersWithoutAccessAt(address) {
+			if isAliasOf(user, address) {
+				o.putBreakGlassMark(address, user.ID, true)
+			}
+		}
+	}
+}
+
+// usersWithoutAccessAt returns the inactive and the deleted users who are listed under an address.
 func (o *Organization) usersWithoutAccessAt(address string) []*directory.User {
 	users := slices.Collect(o.UsersByEmail(address))
 	if user, ok := o.UserByName(address); ok {
@@ -131,7 +157,7 @@ func (o *Organization) usersWithoutAccessAt(address string) []*directory.User {
 	for deleted := range o.DeletedUsersByName(address) {
 		users = append(users, deleted.User)
 	}
-	return slices.DeleteFunc(users, func(u *directory.User) bool { return !u.HasEmailAddress(address) })
+	return users
 }
 
 func (o *Organization) hasBreakGlassAccountOf(mark *directory.BreakGlassMark) bool {

@@ -66,6 +66,16 @@ func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.Us
 	e.run()
 }
 
+// CancelInvitation removes an invited user because the person has lost access. Unlike an expiry, it
+// remembers the reference ID, so that the product cannot simply invite them again.
+func (s *State) CancelInvitation(o *Organization, user *directory.User) {
+	if s.level >= levels.V0_44 {
+		e := &erasure{state: s, organization: o, user: user}
+		e.recordHash(erasedReference, o.ReferenceID(directory.ReferenceUser, string(user.ID)))
+	}
+	s.RemoveInvitedUser(o, user, nil)
+}
+
 // expireInvitation erases a user whose invitation has expired, even if that user has already been deleted.
 func (s *State) expireInvitation(o *Organization, invitation *directory.Invitation) {
 	if user, ok := o.User(invitation.User); ok {

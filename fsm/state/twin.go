@@ -7,13 +7,15 @@ import (
 	"strings"
 
 	"domicile/fsm/directory"
+	"domicile/fsm/levels"
 	"domicile/fsm/record"
 	"domicile/fsm/tree"
 )
 
-// A twin is an invited or just-in-time user who may be the same person as a SCIM user. The two have the same primary address in the
-// organization's domains or the same externalId, or the twin's account has that externalId as its ID. This file computes twins from
-// those facts. It stores only the open questions about twins, and the answers that two users are different people.
+// A twin is an invited or just-in-time user who may be the same person as a SCIM user. The two
+// share an address in the organization's domains or their externalId, or the twin's account has
+// that externalId as its ID. This file computes twins from those facts. It stores only the open
+// questions about twins, and the answers that two users are different people.
 
 var (
 	twins = declareTable(table[*directory.Twin]{
@@ -78,7 +80,7 @@ func (o *Organization) TwinQuestionsCausedBy(leaver directory.ResourceID) []*dir
 	return slices.DeleteFunc(provisionedRows(twins, o, leaver), isAnsweredTwin)
 }
 
-// IsTwinOfLeaver reports whether a user is Unconfirmed because SCIM has removed their twin.
+// IsTwinOfLeaver reports whether a user is Unconfirmed because their twin was removed or blocked.
 func (o *Organization) IsTwinOfLeaver(user directory.ResourceID) bool {
 	return len(o.TwinQuestionsAbout(user)) > 0
 }
@@ -94,11 +96,11 @@ func (o *Organization) PutTwin(user, provisioned directory.ResourceID, asked dir
 func (o *Organization) DeleteTwin(row *directory.Twin) { twins.Delete(o, row) }
 
 // TwinsOf returns the twins of a SCIM user whom no owner has called a different person.
-func (o *Organization) TwinsOf(provisioned *directory.User) []*directory.User {
+func (o *Organization) TwinsOf(provisioned *directory.User, level uint64) []*directory.User {
 	if provisioned.Source != directory.SourceSCIM || o.countPossibleTwins() == 0 {
 		return nil
 	}
-	users := o.usersWithSameAddressOrID(provisioned)
+	users := o.usersWithSameAddressOrID(provisioned, level)
 	for _, link := range o.linksWithID(provisioned.ExternalID) {
 		if user, ok := o.User(link.User); ok {
 			users = append(users, user)
@@ -108,8 +110,8 @@ func (o *Organization) TwinsOf(provisioned *directory.User) []*directory.User {
 }
 
 // ProvisionedTwinsOf is the inverse of TwinsOf.
-func (o *Organization) ProvisionedTwinsOf(user *directory.User) []*directory.User {
-	users := o.usersWithSameAddressOrID(user)
+func (o *Organization) ProvisionedTwinsOf(user *directory.User, level uint64) []*directory.User {
+	users := o.usersWithSameAddressOrID(user, level)
 	for link := range o.LinksOf(user.ID) {
 		subjects := []string{link.Subject}
 		if hasComparableOtherID(link) {
@@ -127,16 +129,16 @@ func (o *Organization) ProvisionedTwinsOf(user *directory.User) []*directory.Use
 }
 
 // Twins returns the users who are the twin of a SCIM user. It visits the SCIM users or the others, whichever are fewer.
-func (o *Organization) Twins() (found []*directory.User) {
+func (o *Organization) Twins(level uint64) (found []*directory.User) {
 	if o.UserCount(directory.SourceSCIM) < o.countPossibleTwins() {
 		for provisioned := range o.UsersBySource(directory.SourceSCIM, 0) {
-			found = append(found, o.TwinsOf(provisioned)...)
+			found = append(found, o.TwinsOf(provisioned, level)...)
 		}
 		return distinctUsers(found)
 	}
 	for _, source := range []directory.Source{directory.SourceInvited, directory.SourceJIT} {
 		for user := range o.UsersBySource(source, 0) {
-			if len(o.ProvisionedTwinsOf(user)) > 0 {
+			if len(o.ProvisionedTwinsOf(user, level)) > 0 {
 				found = append(found, user)
 			}
 		}
@@ -153,8 +155,24 @@ func distinctUsers(users []*directory.User) []*directory.User {
 	return slices.CompactFunc(users, func(a, b *directory.User) bool { return a.ID == b.ID })
 }
 
-func (o *Organization) usersWithSameAddressOrID(user *directory.User) (users []*directory.User) {
-	if o.isInOwnDomain(user) {
+// ownAddressesOf returns those of a user's addresses that are in the organization's domains. They
+// include the aliases and the user name, and thus any address that applications see as derived.
+func (o *Organization) ownAddressesOf(user *directory.User) []string {
+	addresses := slices.Clone(user.Emails)
+	if !slices.Contains(addresses, user.UserNameKey) {
+		addresses = append(addresses, user.UserNameKey)
+	}
+	return slices.DeleteFunc(addresses, func(address string) bool {
+		return !slices.Contains(o.record.Domains, directory.EmailDomain(address))
+	})
+}
+
+func (o *Organization) usersWithSameAddressOrID(user *directory.User, level uint64) (users []*directory.User) {
+	if level >= levels.V0_44 {
+		for _, address := range o.ownAddressesOf(user) {
+			users = slices.AppendSeq(users, o.UsersWithAddress(address))
+		}
+	} else if o.isInOwnDomain(user) {
 		users = slices.DeleteFunc(slices.Collect(o.UsersByEmail(user.Email())), func(other *directory.User) bool { return other.Email() != user.Email() })
 	}
 	if user.ExternalID != "" {

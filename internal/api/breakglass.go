@@ -3,7 +3,7 @@ package api
 // BreakGlassAccount is an address with emergency access to an organization's sign-in settings.
 type BreakGlassAccount struct {
 	Email  string   `json:"email" is:"length=254" doc:"The address with which the account signs in."`
-	Status string   `json:"status" is:"enum=active|stopped|last_resort|unreviewed" constants:"BreakGlassStatus" doc:"The value is \"stopped\" if the account is marked and cannot be used, because a user with its address was deactivated, deleted or blocked. It is \"last_resort\" while that mark is ignored, because the organization has neither a root user nor an active owner. It is \"unreviewed\" if the user left before the upgrade to v0.43; the account then works too."`
+	Status string   `json:"status" is:"enum=active|stopped|last_resort|unreviewed" constants:"BreakGlassStatus" doc:"The value is \"stopped\" if the account is marked and cannot be used, because a user with its address was deactivated, deleted or blocked. It is \"last_resort\" while that mark is ignored, because the organization has neither a root user nor an active owner. It is \"unreviewed\" if the user left before the upgrade to v0.43, or to v0.44 if the address was their alias; the account then works too."`
 	Users  []string `json:"users" doc:"The IDs of the users who caused the status. They may have been erased since."`
 }
 

@@ -16,7 +16,7 @@ var breakGlassSteps = []stepKind{{3, (*stepContext).leaveWithBreakGlassAccount}}
 // access, or once an owner has kept it. Every organization of the test has a root user, so no mark may be ignored.
 func (sc *stepContext) leaveWithBreakGlassAccount() {
 	user := pick(sc, sc.now.filterResources("user", fieldIs("active", true), fieldIsNot("source", "root"))...)
-	address := strings.ToLower(primaryEmail(user))
+	address := pick(sc, append(sc.now.ownAddressesOf(user), strings.ToLower(primaryEmail(user)))...)
 	if sc.now.sync != nil || address == "" || !sc.setBreakGlass(address) {
 		return
 	}
@@ -32,7 +32,9 @@ func (sc *stepContext) leaveAndReturn(user object, address string) {
 	if !sc.canReadConnections(cookie) {
 		sc.fail(availability, "a new break-glass account cannot sign in", "%s", address)
 	}
-	holders := sc.now.filterResources("user", fieldIs("active", true), func(u object) bool { return strings.EqualFold(primaryEmail(u), address) })
+	holders := sc.now.filterResources("user", fieldIs("active", true), func(u object) bool {
+		return strings.EqualFold(primaryEmail(u), address) || slices.Contains(sc.now.ownAddressesOf(u), address)
+	})
 	if s := sc.newSubstep(); sc.randomBool(30) {
 		s.next.blocks = user.id()
 		s.runOperation(do.BlockUser.Spec, nil, user.id())

@@ -38,6 +38,7 @@ func TestUndo_doesNotReturnAnAddressThatIsAnAlias(t *testing.T) {
 				put(bob)
 				if c.bobLeaves {
 					sc.deprovision(sc.pickUserOf(bob))
+					sc.newSubstep().answerTruthfully(id) // The alias has made the user Bob's twin.
 				}
 				before, also := sc.now, []string{id}
 				sc.undoRestore(sc.previewAndRestore(object{"backup": sc.backups[0], "also": also}, also), before)

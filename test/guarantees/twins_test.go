@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A twinPair is an invited or just-in-time user, and a SCIM user with the same primary address or externalId, or the ID of their account.
+// A twinPair is an invited or just-in-time user, and a SCIM user with one of their addresses in the organization's domains,
+// their externalId, or the ID of their account.
 type twinPair struct{ twin, provisioned string }
 
 // twinModel records the pairs whose SCIM user has left, and those that an owner has called different people. A value is false if the
@@ -31,16 +32,24 @@ func (m *twinModel) isStoppedTwin(id string) (must, may bool) {
 	return must, may
 }
 
+// ownAddressesOf returns a user's addresses and user name, as far as they are in the organization's domains.
+func (o *observation) ownAddressesOf(user object) []string {
+	addresses := append(user.getStrings("emails"), strings.ToLower(user.getString("user_name")))
+	return slices.DeleteFunc(addresses, func(address string) bool {
+		return !strings.Contains(address, "@") || !slices.Contains(o.organizationRecord().getStrings("domains"), domainOf(address))
+	})
+}
+
 // areTwins reports whether an observation proves that two users are twins, and whether they may be. The API hides an account's second ID.
 func (o *organization) areTwins(seen *observation, user, provisioned object) (must, may bool) {
 	if user["source"] != "invited" && user["source"] != "jit" || user["invitation"] != nil || !isActiveAtSource(user) || provisioned == nil {
 		return false, false
 	}
-	address, id := primaryEmail(user), provisioned.getString("external_id")
+	id := provisioned.getString("external_id")
+	isShared := func(address string) bool { return slices.Contains(seen.ownAddressesOf(provisioned), address) }
 	links := seen.filterResources("link", fieldIs("user", user.id()))
 	hasAccount := slices.ContainsFunc(links, func(link object) bool { return hasSubject(link, id) })
-	must = address == primaryEmail(provisioned) && slices.Contains(seen.organizationRecord().getStrings("domains"), domainOf(address)) ||
-		id != "" && (hasAccount || user["external_id"] == id)
+	must = slices.ContainsFunc(seen.ownAddressesOf(user), isShared) || id != "" && (hasAccount || user["external_id"] == id)
 	may = must || id != "" && slices.ContainsFunc(o.accounts[user.id()], func(a *knownAccount) bool { return slices.Contains(a.values(), id) })
 	isSure, wasSeparated := o.separatedTwins[twinPair{user.id(), provisioned.id()}]
 	wasDeclined := slices.ContainsFunc(o.differences, func(d *difference) bool {
@@ -56,11 +65,18 @@ func (t *transition) isLastOwner(user object) bool {
 	return user["role"] == "owner" && len(others) == 0 && t.after.organizationRecord().getString("root_email") == ""
 }
 
-// recordStoppedTwins finds the twins of the users whom the identity provider has just removed.
+// isBlockedByOwner reports whether an owner has just blocked a SCIM user, directly or with an answer.
+func (t *transition) isBlockedByOwner(old object) bool {
+	isByOwner := t.action.operation == do.BlockUser.Spec.ID || t.action.operation == do.ResolveHold.Spec.ID
+	return isByOwner && old["source"] == "scim" && !old.getBool("blocked") && t.after.findResource("user", old.id()).getBool("blocked")
+}
+
+// recordStoppedTwins finds the twins of the users whom the identity provider has just removed, or an owner has blocked.
 func (t *transition) recordStoppedTwins() {
 	for _, leaver := range t.before.resources["user"] {
 		id, now := leaver.id(), t.after.findResource("user", leaver.id())
-		if id != t.removed && !slices.Contains(t.removedByRun, id) || now != nil && !isActiveAtSource(leaver) {
+		hasLeft := (id == t.removed || slices.Contains(t.removedByRun, id)) && (now == nil || isActiveAtSource(leaver))
+		if !hasLeft && !t.isBlockedByOwner(leaver) {
 			continue
 		}
 		for _, user := range t.before.filterResources("user", fieldIsNot("id", id)) {
@@ -93,7 +109,7 @@ func (t *transition) checkTwins() {
 		must, may := t.isStoppedTwin(user.id())
 		switch isUnconfirmed := user.getBool("unconfirmed"); {
 		case must && !isUnconfirmed:
-			t.fail(leavers, "the twin of a user whom the identity provider removed has access", "%s", t.describe(user))
+			t.fail(leavers, "the twin of a removed or blocked user has access", "%s", t.describe(user))
 		case must:
 			t.succeeded["twin of a leaver"]++
 		case !may && isUnconfirmed && t.describeQuestion(t.organization, user.id())["cause"] == "twin_of_leaver":
@@ -176,6 +192,9 @@ func (sc *stepContext) createTwins(p *person) (twin, provisioned object) {
 	}
 	id := created[0].id()
 	resource["emails"] = []object{{"value": primaryEmail(twin), "primary": true}}
+	if sc.randomBool(30) {
+		resource["emails"] = []object{{"value": name, "primary": true}, {"value": primaryEmail(twin)}}
+	}
 	sc.newSubstep().withExplicitChoices(id).callSCIM(http.MethodPut, "Users", id, resource)
 	return sc.now.findResource("user", twin.id()), sc.now.findResource("user", id)
 }
@@ -197,7 +216,7 @@ func (sc *stepContext) separateTwins(twin, provisioned object) {
 	s.requireResolved(hold, s.resolve(hold, intent, object{"answer": "different_person"}))
 }
 
-// removeTwin lets SCIM remove one of a person's two users, and then tries one of the things that can follow.
+// removeTwin removes or blocks one of a person's two users, and then tries one of the things that can follow.
 func (sc *stepContext) removeTwin() {
 	p := sc.pickPerson()
 	twin, provisioned := sc.createTwins(p)
@@ -207,9 +226,15 @@ func (sc *stepContext) removeTwin() {
 	if sc.randomBool(20) {
 		sc.separateTwins(twin, provisioned)
 	}
-	sc.removeUser(provisioned)
+	if sc.randomBool(30) {
+		sc.next.blocks = provisioned.id()
+		sc.runOperation(do.BlockUser.Spec, nil, provisioned.id())
+	} else {
+		sc.removeUser(provisioned)
+	}
 	s := sc.newSubstep()
 	pick(sc,
+		func() { s.bringBack(provisioned.id()) },
 		func() { s.answerTruthfully(twin.id()) }, func() { s.updateUser(provisioned) }, func() { s.provision(p) },
 		s.deleteAndRestore, s.moveOrganization, func() {},
 	)()

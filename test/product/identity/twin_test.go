@@ -132,3 +132,16 @@ func TestTwin_stopsAfterASignInHasMovedTheAccount(t *testing.T) {
 		t.Error("the twin is active, and so are their API keys")
 	}
 }
+
+func TestTwin_stopsWhenTheOtherUserIsBlocked(t *testing.T) {
+	forEachWorkforce(t, func(t *testing.T, w *workforce) {
+		twin, provisioned, _ := w.addTwins()
+		w.Call("POST", "/users/"+provisioned+"/block", "", nil)
+		if got := w.holds(); w.user(twin).Active || len(got) != 1 || got[0].Cause != "twin_of_leaver" {
+			t.Fatalf("the twin is active, or the held sign-ins are %+v", got)
+		}
+		if w.Call("POST", "/users/"+provisioned+"/unblock", "", nil); !w.user(twin).Active || len(w.holds()) != 0 {
+			t.Errorf("the twin is inactive, or questions remain: %+v", w.holds())
+		}
+	})
+}
