@@ -11,6 +11,7 @@ import (
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
+	"domicile/service/conflict"
 )
 
 // inviteUser creates a manually managed user. The user can sign in but is not visible to the organization's IdP. The
@@ -21,7 +22,7 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 		return api.User{}, err
 	}
 	fields := newInvitedUserFields(&in)
-	o, err := s.Organization(ctx, call)
+	view, o, err := s.ReadOrganization(ctx, call)
 	if err != nil {
 		return api.User{}, err
 	}
@@ -30,6 +31,9 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 		return api.User{}, err
 	}
 	if err := checkAddressNotBlocked(o, call, in.Email); err != nil {
+		return api.User{}, err
+	}
+	if err := checkReferenceIDNotRemoved(view, o, &in); err != nil {
 		return api.User{}, err
 	}
 	if err := s.checkInvitationReturnURL(ctx, in.ReturnURL); err != nil {
@@ -66,6 +70,24 @@ func (s *Service) inviteUser(ctx context.Context, call api.Call, in api.NewUser)
 		Sent: result.Created, Expires: invitation.Expires, ReturnURL: in.ReturnURL, NoEmail: in.NoEmail,
 	})
 	return out, nil
+}
+
+// checkReferenceIDNotRemoved keeps a product from undoing a removal by inviting everybody for whom
+// it finds no user. The ledger decides about an ID that an existing user has.
+func checkReferenceIDNotRemoved(view *state.View, o *state.Organization, in *api.NewUser) error {
+	if in.ReferenceID == "" || in.Confirm {
+		return nil
+	}
+	holder, isHeld := o.ResolveReferenceID(directory.ReferenceUser, in.ReferenceID)
+	refusal := directory.Errorf(directory.KindConflict, "confirm",
+		"the user with this reference ID was removed; confirm the invitation only if the person should have access again")
+	switch {
+	case isHeld && !o.HasUserOrTeam(directory.ReferenceUser, holder):
+		return refusal.Because(conflict.UserRemoved.With(o.Record().ID, holder))
+	case !isHeld && view.IsErasedIdentity(o.Record().ID, in.ReferenceID, ""):
+		return refusal.Because(conflict.UserRemoved.Alone())
+	}
+	return nil
 }
 
 // checkInvitationReturnURL rejects a URL that does not belong to a registered application. Any administrator can invite

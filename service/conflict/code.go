@@ -25,6 +25,7 @@ var (
 	EmailReserved                = define("email_reserved", &api.Do.GetUser.Spec)
 	UserReferenceIDTaken         = define("user_reference_id_taken", &api.Do.GetUser.Spec)
 	UserDeprovisioned            = define("user_deprovisioned", &api.Do.GetUser.Spec)
+	UserRemoved                  = define("user_removed", &api.Do.GetUser.Spec)
 	TeamNameTaken                = define("team_name_taken", &api.Do.GetTeam.Spec)
 	ConnectionNameTaken          = define("connection_name_taken", &api.Do.GetConnection.Spec)
 	ConnectionDomainTaken        = define("connection_domain_taken", &api.Do.GetConnection.Spec)

@@ -44,8 +44,12 @@ var peopleSteps = []stepKind{
 			invitation["reference_id"] = pick(sc, "", p.referenceID())
 		}
 		sc.next.about = p
-		if invited := sc.runOperation(do.InviteUser.Spec, invitation); invited.isSuccess() &&
-			sc.randomBool(30) {
+		removed := sc.now.filterResources("deleted user", fieldIs("reference_id", invitation.getString("reference_id")))
+		invited := sc.runOperation(do.InviteUser.Spec, invitation)
+		if invited.isSuccess() && len(removed) > 0 && !invitation.getBool("confirm") {
+			sc.fail(leavers, "a removed user's reference ID was invited without a confirmation", "%s", sc.describe(removed[0]))
+		}
+		if invited.isSuccess() && sc.randomBool(30) {
 			sc.advanceClock(time.Minute) // An invitation can be sent at most once a minute.
 			sc.newSubstep().runOperation(do.SendInvitation.Spec, object{}, invited.decodeJSON().id())
 		}

@@ -16,10 +16,22 @@ export async function importCustomer(customer, organization) {
     LEFT JOIN memberships m ON m.account_id = a.id AND m.workspace_id IN (SELECT id FROM workspaces WHERE customer_id = $1)
     WHERE m.role IS NOT NULL OR a.id = $2 GROUP BY a.id`;
   for (const account of await query(members, customer.id, customer.owner_id)) {
-    const { id } = await api("POST", `${path}/users`, { email: account.email, no_email: true }).catch(existing("email_taken"));
+    const id = await invite(path, account);
+    if (!id) continue;
     await api("PUT", `${path}/reference-ids`, { users: [{ id, reference_id: account.id }] });
     for (const team of account.teams) await api("PUT", `${path}/teams/${teamIDs.get(team)}/members/${id}`, {});
     if (account.id === customer.owner_id) await api("PUT", `${path}/users/${id}/roles/owner`, {});
   }
   await query("UPDATE customers SET imported = true WHERE id = $1", customer.id);
+}
+
+// invite returns the ID of an account's user. It returns nothing if the customer has removed that user, who must stay out.
+async function invite(path, account) {
+  const invitation = { email: account.email, reference_id: account.id, no_email: true };
+  try {
+    const user = await api("POST", `${path}/users`, invitation).catch(existing("email_taken", "user_reference_id_taken"));
+    return user.id;
+  } catch (error) {
+    if (error.field !== "confirm") throw error;
+  }
 }

@@ -3,10 +3,17 @@ import { vouchAPI } from "./domicile.js";
 const { LOGIN_ORIGIN, SELF_SERVE_ID } = process.env;
 const users = `/organizations/${SELF_SERVE_ID}/users`;
 
-// An account gets a user in Domicile when it first needs one.
+// An account gets a user in Domicile when it first needs one. A user may also be missing because somebody has removed them.
+// Domicile then refuses the reference ID, and a login must never overrule that with confirm.
 async function userOf({ id, email }) {
   const found = await vouchAPI("GET", `${users}?reference_id=${id}`);
-  return found.users[0] ?? vouchAPI("POST", users, { email, reference_id: id, no_email: true });
+  if (found.users[0]) return found.users[0];
+  try {
+    return await vouchAPI("POST", users, { email, reference_id: id, no_email: true });
+  } catch (error) {
+    if (error.field !== "confirm") throw error;
+    throw Object.assign(new Error("Your access has been removed."), { status: 403, expose: true });
+  }
 }
 
 // vouch returns the URL at which this browser gets a session in Domicile.
