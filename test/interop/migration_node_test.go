@@ -129,7 +129,7 @@ func (m *nodeMigration) importTables(t *testing.T) {
 	var users []map[string]string
 	for _, u := range m.loadDatabase(t).Users {
 		row := map[string]string{
-			"id": u.ID, "email": u.Email, "subject": u.Subject, "teams": strings.Join(u.Teams, ";"),
+			"id": u.ID, "email": u.Email, "email_verified": "true", "subject": u.Subject, "teams": strings.Join(u.Teams, ";"),
 			"organization": "acme", "organization_domain": "acme.example",
 		}
 		maps.Copy(row, m.nameColumns)

@@ -235,7 +235,7 @@ func (m *migration) importTables(t *testing.T, flags []string) {
 			id, c := strconv.Itoa(n+1), u.customer
 			email := "user" + id + "@" + c.slug + ".example"
 			row := map[string]string{
-				"organization": c.slug, "id": id, "email": email, "subject": u.subject, "scim_id": id, "user_name": email,
+				"organization": c.slug, "id": id, "email": email, "email_verified": "true", "subject": u.subject, "scim_id": id, "user_name": email,
 				"scim_path": oldSCIMPath, "scim_token_sha256": fmt.Sprintf("%x", sha256.Sum256([]byte(oldSCIMToken(c.slug)))),
 			}
 			for _, name := range []string{"idp_entity_id", "issuer", "client_id"} {

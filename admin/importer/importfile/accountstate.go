@@ -135,6 +135,24 @@ func (r *row) parseEmailUnverified(address string) (*bool, error) {
 	return &unverified, nil
 }
 
+// checkLinkedAddresses stops an import that links an account to a user whose address nobody vouches
+// for. Whoever had entered a colleague's address would sign in as them once SCIM provisions it.
+func (p *Plan) checkLinkedAddresses() error {
+	if p.options.TrustEmails {
+		return nil
+	}
+	for _, o := range p.Organizations {
+		for _, person := range o.People {
+			isStated := person.statesVerification || person.EmailUnverified != nil || person.fromSCIMList
+			if person.linkedAt != "" && !isStated {
+				return fmt.Errorf("%s has a subject, but no file says whether the user's email address is verified; "+
+					"add the column email_verified, or pass --trust-emails if users could not enter another person's address", person.linkedAt)
+			}
+		}
+	}
+	return nil
+}
+
 // These patterns match parts of normalized headers.
 var (
 	// unrelatedHeader matches headers that do not describe the state of the account itself, such as mfa_enabled.

@@ -267,7 +267,7 @@ func TestTable_inactiveMembershipKeepsSignInRestrictions(t *testing.T) {
 	const users = "id,email\n1,a@a.example\n"
 	for want, memberships := range map[string]string{
 		`"email_unverified":true`: "user_id,team,team_role,role,status,email_verified\n1,Sales,,owner,inactive,no\n",
-		`"provider_only":true`:    "user_id,team,status,issuer,client_id,subject\n1,Sales,inactive,https://idp.example,app,ann\n",
+		`"provider_only":true`:    "user_id,team,status,email_verified,issuer,client_id,subject\n1,Sales,inactive,true,https://idp.example,app,ann\n",
 	} {
 		for _, files := range [][]string{{users, memberships}, {memberships, users}} {
 			got := marshalRequests(mustRead(t, acme, files...))

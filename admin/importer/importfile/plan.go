@@ -116,6 +116,9 @@ type Person struct {
 	isDeleted    bool
 	inactiveAt   string // location of a row that marks the user as inactive, if any
 
+	linkedAt           string // location of the first row of a table that links an account to the user, if any
+	statesVerification bool   // a table with the user has a column that says which addresses are verified
+
 	address     string
 	connections []api.ImportAccount // the clients that the user's rows name; see Connection.client
 	listed      []listedTeam        // the memberships that come from tables
@@ -151,6 +154,9 @@ func Read(files []File, options Options) (*Plan, error) {
 		}
 	}
 	if err := errors.Join(p.checkMappedColumns(), p.checkLostGroups(), realms.addToPlan(p), lists.addToPlan(p), p.addSCIMEndpoint()); err != nil {
+		return nil, err
+	}
+	if err := p.checkLinkedAddresses(); err != nil {
 		return nil, err
 	}
 	for _, o := range p.Organizations {

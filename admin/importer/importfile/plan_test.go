@@ -224,7 +224,7 @@ func FuzzRead(f *testing.F) {
 	for _, seed := range []string{
 		sampleRealm, sampleSCIMList,
 		"issuer,jit,max_age,scopes,client_secret_expires_at,groups_claim,groups_keep_if_absent\nhttps://a.example,1,2h,a b,2030-01-01,g,no\n",
-		"email,issuer,connection_groups_claim,teams,subject,subject_claim\na@a.example,i,g,\"CN=a,DC=b\",s,oid\nb@a.example,i,,A;a,,\n",
+		"email,email_verified,issuer,connection_groups_claim,teams,subject,subject_claim\na@a.example,1,i,g,\"CN=a,DC=b\",s,oid\nb@a.example,1,i,,A;a,,\n",
 		"sep=;\nid;email;teams;organization\n1;a@a.example;\"{A,B}\";Ö\n", encodeUTF16("email\ta\n"),
 		buildRealmJSON(`"config":{"issuer":"https://idp.example"}`, standardFlows),
 		"email,email_verified,locked,frozen\n'a@a.example,0,2024-01-05,no\n",
@@ -276,4 +276,26 @@ func TestRead_appliesRestrictionsFromEveryFile(t *testing.T) {
 		}
 	}
 	checkFinding(t, mustRead(t, acme, "id,org,active\n1,acme,no\n"), "1", "does not deactivate")
+}
+
+func TestRead_linksAnAccountOnlyIfTheAddressIsKnownToBeVerifiedOrNot(t *testing.T) {
+	const links = "id,issuer,client_id,subject\n1,https://idp.example,app,mal\n"
+	const table = "email,issuer,client_id,subject\ncfo@acme.example,https://idp.example,app,mal\n"
+	for name, c := range map[string]struct {
+		files     []string
+		isRefused bool
+	}{
+		"one table":                {[]string{table}, true},
+		"two tables":               {[]string{"id,email\n1,cfo@acme.example\n", links}, true},
+		"users of an earlier run":  {[]string{links}, true},
+		"another user's column":    {[]string{"id,email,email_verified\n2,ann@acme.example,true\n", table}, true},
+		"a verified address":       {[]string{"id,email,email_verified\n1,cfo@acme.example,true\n", links}, false},
+		"an unverified address":    {[]string{links, "id,email,email_verified\n1,cfo@acme.example,false\n"}, false},
+		"no subject in the column": {[]string{strings.TrimSuffix(table, "mal\n") + "\n"}, false},
+	} {
+		if _, err := tryRead(acme, c.files...); (err != nil) != c.isRefused || err != nil && !strings.Contains(err.Error(), "--trust-emails") {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+		mustRead(t, Options{Organization: "acme", TrustEmails: true}, c.files...)
+	}
 }

@@ -152,6 +152,9 @@ func (p *Plan) addRow(r *row) error {
 
 // addAccount adds the result of parseSubject to the row's user. The connection may be nil.
 func (p *Plan) addAccount(r *row, person *Person, connection *Connection, subject string, isRead bool) {
+	if slices.ContainsFunc([]string{"email_verified", "verified_emails", "unverified_emails"}, r.hasColumn) {
+		person.statesVerification = true
+	}
 	if connection != nil {
 		person.connections = appendUnique(person.connections, connection.client())
 	}
@@ -168,6 +171,7 @@ func (p *Plan) addAccount(r *row, person *Person, connection *Connection, subjec
 	default:
 		person.Accounts = appendUnique(person.Accounts, connection.Account(subject))
 		person.ProviderOnly = true
+		person.linkedAt = cmp.Or(person.linkedAt, r.where)
 	}
 }
 

@@ -142,8 +142,8 @@ func TestRead_readsWorkOSTemplates(t *testing.T) {
 
 func TestRead_linksOnlySubjectsThatASignInSends(t *testing.T) {
 	const entra, guid = "https://login.microsoftonline.com/t/v2.0", "0B9F6C1E-52D7-4C3A-9E41-7A8D2F60C5B3"
-	p, o := readForAcme(t, "email,issuer,subject,subject_claim\na@a.example,"+entra+","+guid+",OID\nb@a.example,https://b.example,1,oid\n"+
-		"c@a.example,"+entra+",pairwise,oid\nd@a.example,"+entra+",d,upn\n")
+	p, o := readForAcme(t, "email,email_verified,issuer,subject,subject_claim\na@a.example,1,"+entra+","+guid+",OID\n"+
+		"b@a.example,1,https://b.example,1,oid\nc@a.example,1,"+entra+",pairwise,oid\nd@a.example,1,"+entra+",d,upn\n")
 	if len(o.People) != 2 || o.People[0].Accounts[0].Subject != strings.ToLower(guid) {
 		t.Fatalf("%+v", o.People)
 	}

@@ -69,7 +69,7 @@ func newImportCommand() *cobra.Command {
 	f.StringArrayVar(&flags.columns, "column", nil,
 		"map a field to a CSV column, as `FIELD=HEADER`; use NAME= to ignore the field or column called NAME")
 	f.BoolVar(&flags.TrustEmails, "trust-emails", false,
-		"treat email addresses as verified even if the files mark them as unverified")
+		"treat email addresses as verified, whatever the files say; a table with subjects needs this or email_verified")
 	f.BoolVar(&flags.trustNames, "trust-names", false,
 		"accept an organization that matches only by its name, although owners can choose any name")
 	f.BoolVar(&flags.regrant, "regrant", false,

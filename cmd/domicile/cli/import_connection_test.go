@@ -39,8 +39,8 @@ func TestImport_createsSAMLConnectionWithLegacyValuesAndLinks(t *testing.T) {
 		`",urn:app,https://127.0.0.1:1/acs` + "\n"
 	const header = "organization,idpEntityId,idpUrl,idp_certificate,customEntityId,customAcsUrl\n"
 	files := []string{
-		writeFile(t, "users.csv", "organization,id,email,idp_entity_id,subject\n"+
-			"acme,1,ann@acme.example,urn:idp,Ann@Acme.example\nacme,2,bob@acme.example,urn:idp,B0b\n"),
+		writeFile(t, "users.csv", "organization,id,email,email_verified,idp_entity_id,subject\n"+
+			"acme,1,ann@acme.example,true,urn:idp,Ann@Acme.example\nacme,2,bob@acme.example,true,urn:idp,B0b\n"),
 		writeFile(t, "connections.csv", header+"acme,"+provider),
 	}
 	s.runImport(0, append(files, "--dry-run")...).assertFinding(t, "connections.csv:2", "can keep the URLs and keys")
@@ -261,7 +261,7 @@ func TestImport_enablesOnlySAMLConnectionsThatTheSourceTrustsForTheirUsers(t *te
 func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	users := writeFile(t, "users.csv", "id,email,idp_entity_id,id_attribute,subject\n1,ann@acme.example,urn:a,uid,1001\n")
+	users := writeFile(t, "users.csv", "id,email,email_verified,idp_entity_id,id_attribute,subject\n1,ann@acme.example,true,urn:a,uid,1001\n")
 	connections := writeFile(t, "connections.csv", samlHeader+"\n"+samlRow("urn:a")+"\n")
 	for slug, files := range map[string][]string{"acme": {users, connections}, "globex": {connections, users}} {
 		s.run("org", "create", slug)
@@ -276,7 +276,7 @@ func TestImport_mergesRowsOfAConnectionUnlessTheyDisagree(t *testing.T) {
 	if got := s.linkedSubject("initech", "1"); got != "" {
 		t.Errorf("the link %q was imported", got)
 	}
-	byIssuer := writeFile(t, "issuer.csv", "email,issuer,subject\nann@acme.example,urn:a,1001\n")
+	byIssuer := writeFile(t, "issuer.csv", "email,email_verified,issuer,subject\nann@acme.example,true,urn:a,1001\n")
 	s.runImport(1, connections, byIssuer, "--organization", "initech").assertFinding(t, "connections.csv:2", "use the column idp_entity_id")
 }
 
@@ -301,7 +301,7 @@ func TestImport_dryRunFindsConflictsOfNewConnections(t *testing.T) {
 	s := newShell(t)
 	connections := writeFile(t, "connections.csv", "organization,"+samlHeader+",legacy_entity_id\n"+
 		"acme,"+samlRow("urn:a")+",urn:app\nglobex,"+samlRow("urn:a")+",urn:app\n")
-	users := writeFile(t, "users.csv", "organization,email,idp_entity_id,subject\nacme,ann@acme.example,urn:a,"+strings.Repeat("x", 300)+"\n")
+	users := writeFile(t, "users.csv", "organization,email,email_verified,idp_entity_id,subject\nacme,ann@acme.example,true,urn:a,"+strings.Repeat("x", 300)+"\n")
 	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
 		report := s.runImport(1, connections, users, "--create-organizations", mode)
 		report.assertFinding(t, "connections.csv:3", "already has this legacy entity ID")

@@ -11,7 +11,7 @@ func (s *shell) importTable(code int, tables ...string) importResult {
 	args := []string{"--organization", "acme"}
 	for _, table := range tables {
 		text := strings.NewReplacer(" ", "\n", "@", "@acme.example", "ID", "00u1a2b3c4d5e6f7g8h",
-			"ACCOUNT", samlHeader+",subject", "SAML", samlRow("urn:a")).Replace(table)
+			"ACCOUNT", "email_verified,"+samlHeader+",subject", "SAML", "true,"+samlRow("urn:a")).Replace(table)
 		args = append(args, writeFile(s.t, "t.csv", text+"\n"))
 	}
 	return s.runImport(code, args...)
@@ -87,7 +87,7 @@ func TestImport_recognizesALeaversAccountAtADeletedConnection(t *testing.T) {
 	s.importTable(0, "email,ACCOUNT ann@,SAML,a")
 	s.run("user", "delete", "acme", "ann@acme.example", "--yes")
 	s.run("connection", "delete", "acme", string(s.onlyConnection("acme").ID), "--yes")
-	s.importTable(1, "email,idp_entity_id,subject ann.lee@,urn:a,a").assertCounts(t, "people", map[string]int{"refused": 1})
+	s.importTable(1, "email,email_verified,idp_entity_id,subject ann.lee@,true,urn:a,a").assertCounts(t, "people", map[string]int{"refused": 1})
 }
 
 func TestImport_acceptsHarmlessRowsThatShareOrChangeAnID(t *testing.T) {

@@ -40,7 +40,7 @@ func TestImport_reportsWhatIsKnownAboutAConnection(t *testing.T) {
 func TestImport_namesTheOrganizationThatLacksAConnection(t *testing.T) {
 	t.Parallel()
 	newShell(t).runImport(1, writeFile(t, "c.csv", "organization,"+samlHeader+"\nacme,"+samlRow("urn:a")), "--create-organizations",
-		writeFile(t, "u.csv", "organization,email,idp_entity_id,subject\nacme.,a@acme.example,urn:a,1\n")).
+		writeFile(t, "u.csv", "organization,email,email_verified,idp_entity_id,subject\nacme.,a@acme.example,true,urn:a,1\n")).
 		assertFinding(t, "u.csv:2", `no row describes this connection for organization "acme."`)
 }
 
@@ -107,7 +107,7 @@ func TestImport_takesTheEntityIDFromTheMetadata(t *testing.T) {
 	t.Cleanup(server.Close)
 	s := newShell(t, func(p *services.Parts) { p.Dev = true })
 	connections := writeFile(t, "c.csv", "organizationName,idpMetadataUrl,emailAttribute\nacme,"+server.URL+",mail\n")
-	users := writeFile(t, "u.csv", "organization,email,idp_entity_id,subject\nacme,ann@acme.example,urn:a,1\n")
+	users := writeFile(t, "u.csv", "organization,email,email_verified,idp_entity_id,subject\nacme,ann@acme.example,true,urn:a,1\n")
 	for _, mode := range []string{"--dry-run=true", "--dry-run=false"} {
 		s.runImport(0, users, connections, "--create-organizations", mode).assertCounts(t, "connections", map[string]int{"created": 1})
 	}

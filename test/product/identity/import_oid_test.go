@@ -14,8 +14,8 @@ import (
 const annsObjectID = "5f0c1a2b-0000-4000-8000-0000000000a1"
 
 func importAnnByObjectID(tn *regiontest.Tenant) api.ImportOutcome {
-	return importTable(&regiontest.AdminEnv{Env: tn.Env}, "id,email,issuer,client_id,subject_claim,subject\n"+
-		"1,ann@acme.example,"+tn.Provider.Issuer()+",client-acme,oid,"+strings.ToUpper(annsObjectID)).People[0]
+	return importTable(&regiontest.AdminEnv{Env: tn.Env}, "id,email,email_verified,issuer,client_id,subject_claim,subject\n"+
+		"1,ann@acme.example,true,"+tn.Provider.Issuer()+",client-acme,oid,"+strings.ToUpper(annsObjectID)).People[0]
 }
 
 func TestImportedObjectID_identifiesTheAccountAtEntraID(t *testing.T) {
