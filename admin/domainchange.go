@@ -72,7 +72,7 @@ func (s *Service) moveUsersToDomain(ctx context.Context, call api.Call, in api.D
 		case planned == maxUsersMoved:
 			result.Remaining++
 		default:
-			change := planDeletedUserChange(view, o, call, deleted, to)
+			change := s.planDeletedUserChange(view, o, deleted, to)
 			if changes = append(changes, change); change.payload != nil {
 				planned++
 			}
@@ -135,15 +135,11 @@ func (s *Service) planAddressChange(
 	}
 	payload := newAddressCommand(user, domain)
 	after, err := s.Preview(view, call, payload)
-	switch {
-	case err == nil:
-		change.payload = payload
-		return change, after, nil
-	case directory.KindOf(err) == directory.KindForbidden && o.OwnerStatus(user.ID, view.Timestamp()).Owner:
-		change.skipped = api.SkipProtected
-		return change, view, nil
+	if err != nil {
+		return change, view, err
 	}
-	return change, view, err
+	change.payload = payload
+	return change, after, nil
 }
 
 // newAddressCommand also moves a deactivated or blocked user. Otherwise that person's account would get a new just-in-time user as
@@ -165,13 +161,19 @@ func needsNewAddress(o *state.Organization, deleted *directory.User, domain stri
 		o.Record().AccountKind(address) == directory.AccountNone && validateEmail(address) == nil
 }
 
-// planDeletedUserChange protects owners itself, because the ledger's guard does not see a change to a user who stays deleted.
-func planDeletedUserChange(
-	view *state.View, o *state.Organization, call api.Call, deleted *directory.DeletedUser, domain string,
+// isOwnerOrAdministrator also counts the role that a user would have after a reactivation or a
+// restore. Their new address may be a namesake's, so each of them needs an owner's own edit.
+func (s *Service) isOwnerOrAdministrator(view *state.View, o *state.Organization, user *directory.User) bool {
+	return o.OwnerStatus(user.ID, view.Timestamp()).Owner ||
+		s.accessIfActive(o, user).Role.Rank() >= directory.RoleAdministrator.Rank()
+}
+
+func (s *Service) planDeletedUserChange(
+	view *state.View, o *state.Organization, deleted *directory.DeletedUser, domain string,
 ) addressChange {
 	user := deleted.User
 	change := addressChange{user: user, address: directory.WithDomain(user.Email(), domain), deleted: true}
-	if !call.CanChangeOwners() && o.OwnerStatus(user.ID, view.Timestamp()).Owner {
+	if s.isOwnerOrAdministrator(view, o, user) {
 		change.skipped = api.SkipProtected
 	} else {
 		change.payload = &command.MoveUser{ID: user.ID, ExpectVersion: deleted.Seq, UserFields: fieldsInDomain(user, domain)}
@@ -219,7 +221,7 @@ func (s *Service) findReasonToSkip(view *state.View, o *state.Organization, call
 		return api.SkipShared
 	case user.EmailUnverified:
 		return api.SkipUnverified // The new address would count as verified.
-	case s.access.CheckCanChangeEmail(o, call, user) != nil, s.access.CheckNotLastOwner(o, call, user.ID) != nil:
+	case s.isOwnerOrAdministrator(view, o, user):
 		return api.SkipProtected
 	}
 	return ""

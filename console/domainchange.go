@@ -31,7 +31,7 @@ var domainChangeReasons = map[string]string{
 	api.SkipReserved:   "One of the addresses belongs to the root user or a break-glass account.",
 	api.SkipShared:     "Another user has the same current address.",
 	api.SkipUnverified: "The current address was imported as unverified.",
-	api.SkipProtected:  "You may not change this user’s address.",
+	api.SkipProtected:  "The user is an owner or an administrator. Change the address on the user’s page.",
 	api.SkipInvalid:    "The new address would be too long.",
 	api.SkipChanged:    "The user changed during the move. Move the users again.",
 }

@@ -33,13 +33,21 @@ type domainList struct {
 	Offered     string      // the domain to fill in; see paramAddDomain
 
 	CanAddSubdomains, CanMoveUsers bool
+	Connections                    []api.Connection // those to choose from for new subdomains; nil if there is no choice
 }
 
-func newDomainList(req *Request, all api.Domains) domainList {
+func newDomainList(req *Request, all api.Domains) (domainList, error) {
 	list := domainList{Domains: all}
 	list.CanAddSubdomains = api.Do.AddSubdomains.Allows(req.Caller) && len(list.Parents()) > 0
 	list.CanMoveUsers = api.Do.MoveUsersToDomain.Allows(req.Caller) && len(list.Owned()) > 1
-	return list
+	if !list.CanAddSubdomains {
+		return list, nil
+	}
+	found, err := runOpIfAllowed(req, api.Do.ListConnections, api.ConnectionQuery{})
+	if len(found.Connections) > 1 && slices.ContainsFunc(found.Connections, func(c api.Connection) bool { return len(c.Domains) > 0 }) {
+		list.Connections = found.Connections
+	}
+	return list, err
 }
 
 // Owned returns the names of the domains that belong to the organization.
@@ -86,7 +94,10 @@ func (l domainList) CheckResult(name string) *domainCheck {
 
 func showDomains(req *Request) (any, error) {
 	all, err := runOp(req, api.Do.ListDomains, api.None{})
-	list := newDomainList(req, all)
+	if err != nil {
+		return nil, err
+	}
+	list, err := newDomainList(req, all)
 	list.Offered = req.Query.Get(paramAddDomain)
 	return list, err
 }
@@ -107,7 +118,10 @@ func verifyDomain(req *Request) (Result, error) {
 		return Result{}, err
 	}
 	all, err := runOp(req, api.Do.ListDomains, api.None{})
-	list := newDomainList(req, all)
+	if err != nil {
+		return Result{}, err
+	}
+	list, err := newDomainList(req, all)
 	list.JustChecked = &domain
 	return Result{File: "domains", Data: list}, err
 }

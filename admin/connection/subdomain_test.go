@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"domicile/admin/apitest"
+	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -132,5 +133,41 @@ func (h *harness) recheckFor(t *testing.T, days int) {
 		if err := h.RecheckDomains(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestSubdomains_ofAListedDomainNeedAConnection(t *testing.T) {
+	h := newHarness(t)
+	org, other := h.CreateOrganization(t, "acme"), h.CreateOrganization(t, "globex")
+	h.proveDomain(t, org, "acme.example")
+	h.proveDomain(t, org, "labs.example")
+	h.proveDomain(t, other, "sold.labs.example")
+	connect := func(id directory.ConnectionID, domains ...string) {
+		h.Ledger.MustApply(directory.OrganizationID(org), &command.PutConnection{
+			ID: id, Issuer: "https://" + string(id) + ".example", ClientID: "domicile", Enabled: true, Domains: domains,
+		})
+	}
+	labs := apitest.AsOwner(org, "labs.example")
+	request := func(connection, name string) api.NewSubdomains {
+		return api.NewSubdomains{Names: []string{name}, Connection: connection}
+	}
+	connect("labs", "labs.example")
+	h.addSubdomains(t, org, "labs.example", "old.labs.example") // There is no other connection yet.
+	connect("main")
+	h.addSubdomains(t, org, "acme.example", "uk.acme.example")
+
+	apitest.WantRejected(t, h, api.Do.AddSubdomains, labs, directory.KindConflict, "connection_id", request("", "uk.labs.example"))
+	apitest.WantRejected(t, h, api.Do.AddSubdomains, labs, directory.KindInvalid, "connection_id", request("none", "uk.labs.example"))
+	apitest.WantRejected(t, h, api.Do.AddSubdomains, labs, directory.KindConflict, "names", request("labs", "sold.labs.example"))
+	apitest.WantRejected(t, h, api.Do.AddSubdomains, apitest.AsOwner(org, "acme.example"), directory.KindConflict, "connection_id",
+		request("labs", "de.acme.example"))
+	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("labs", "uk.labs.example"))
+	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("main", "de.labs.example"))
+	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("labs", "de.labs.example")) // An existing name stays as it is.
+	if got := h.StoredConnection(t, org, "labs").Domains; !slices.Equal(got, []string{"labs.example", "uk.labs.example"}) {
+		t.Errorf("the subsidiary's connection lists %q", got)
+	}
+	if h.StoredOrganization(org).IsAuthoritative(h.StoredConnection(t, org, "main"), "uk.labs.example") {
+		t.Error("the other connection is trusted for the subsidiary's subdomain")
 	}
 }

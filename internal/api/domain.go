@@ -12,7 +12,7 @@ type DomainOperations struct {
 	LookUpDomain Operation[None, DomainLookup] `call:"GET /domains/:name" may:"operator domains:read" doc:"Look up the organization and connection for an email domain" more:"Looking up an unknown domain does not return an error. Unverified claims are ignored, and subdomains are treated as separate domains. Only this region is searched."`
 
 	AddSubdomains     Operation[NewSubdomains, Domains]           `call:"POST /organizations/:id/domains/:name/subdomains" may:"owner subdomains:write" doc:"Add subdomains of a verified domain" is:"refuses=409" more:"The subdomains need no DNS record, and end when this domain is removed or lost. Either all are added or none. The request is rejected if another organization has one of them, or a domain between it and this one. A name that the organization already has stays as it is. The response lists the named domains."`
-	MoveUsersToDomain Operation[DomainChange, DomainChangeResult] `call:"POST /organizations/:id/domains/:name/move-users" may:"owner domain-moves:write" doc:"Move a domain's just-in-time and invited users to another domain" is:"refuses=409" more:"Each user gets the same address in the other domain, as if an owner had edited it. Deactivated, blocked and deleted users are moved too, and stay without access. Conflicts are skipped. A request moves at most 5,000 users, and can be repeated. Moving an owner requires permission to change owners."`
+	MoveUsersToDomain Operation[DomainChange, DomainChangeResult] `call:"POST /organizations/:id/domains/:name/move-users" may:"owner domain-moves:write" doc:"Move a domain's just-in-time and invited users to another domain" is:"refuses=409" more:"Each user gets the same address in the other domain, as if an owner had edited it. Deactivated, blocked and deleted users are moved too, and stay without access. Owners, administrators and conflicts are skipped. A request moves at most 5,000 users, and can be repeated."`
 }
 
 // NewDomain is a request to claim a domain.
@@ -25,6 +25,8 @@ type NewDomain struct {
 // NewSubdomains is a request to add subdomains of a verified domain.
 type NewSubdomains struct {
 	Names []string `json:"names" is:"required items=100 length=253 text=domain" doc:"The full names of the subdomains, such as uk.acme.example. There are no wildcards."`
+
+	Connection string `json:"connection_id,omitempty" is:"length=128 text=word" doc:"The connection through which the subdomains' users sign in. Required if the organization has several connections, and one of them lists a domain above a subdomain. If you name that connection, the subdomains are added to its list. Otherwise name a connection that lists no domains."`
 }
 
 // Domain is an organization's domain, or an unverified claim to a domain.
@@ -105,7 +107,7 @@ type MovedUser struct {
 	From    string `json:"from" doc:"The address in the old domain."`
 	To      string `json:"to" doc:"The address in the new domain."`
 	Deleted bool   `json:"deleted,omitempty" doc:"Whether the user is deleted, and stays so."`
-	Reason  string `json:"reason,omitempty" is:"enum=self|taken|leaver|blocked|reserved|shared|unverified|protected|invalid|changed" doc:"Why the user is skipped. 'self': the user is the caller. 'taken', 'leaver' and 'blocked': another user has or had the new address, who is active, has left or is blocked. 'reserved': one of the addresses is the root user's or a break-glass account's. 'shared': another user has the old address too. 'unverified': the old address was imported as unverified. 'protected': the caller may not change this owner or administrator. 'invalid': the new address would be too long. 'changed': the user or the new address changed during the request."`
+	Reason  string `json:"reason,omitempty" is:"enum=self|taken|leaver|blocked|reserved|shared|unverified|protected|invalid|changed" doc:"Why the user is skipped. 'self': the user is the caller. 'taken', 'leaver' and 'blocked': another user has or had the new address, who is active, has left or is blocked. 'reserved': one of the addresses is the root user's or a break-glass account's. 'shared': another user has the old address too. 'unverified': the old address was imported as unverified. 'protected': the user is an owner or an administrator, whose address you must change separately. 'invalid': the new address would be too long. 'changed': the user or the new address changed during the request."`
 }
 
 // Values of MovedUser.Reason.

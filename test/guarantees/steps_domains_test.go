@@ -144,6 +144,8 @@ func (sc *stepContext) checkMovedUser(before *observation, old, user object) {
 		sc.fail(rightPerson, "a user whom the owners do not manage was moved", "%s", sc.describe(old))
 	case slices.ContainsFunc(before.allUsers(), isOthers), slices.Contains(record.getStrings("break_glass"), address):
 		sc.fail(rightPerson, "a moved user got somebody else's address", "%s", sc.describe(user))
+	case old["role"] == "owner" || old["role"] == "administrator":
+		sc.fail(rightPerson, "an owner or administrator was moved with the others", "%s", sc.describe(old))
 	case old.getBool("email_unverified"):
 		sc.fail(rightPerson, "a move has verified an address", "%s", sc.describe(user))
 	case isActive(old) != isActive(user), old["role"] != user["role"]:

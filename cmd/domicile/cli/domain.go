@@ -60,15 +60,19 @@ func newSubdomainsCommand(t *target) *cobra.Command {
 		}
 		return list
 	}}
-	return &cobra.Command{
+	var connection string
+	cmd := &cobra.Command{
 		Use:     usageLine("add-subdomains", api.Do.AddSubdomains.Spec) + " SUBDOMAIN...",
 		Short:   "Add subdomains of a verified domain, without DNS records",
 		Example: "domicile domain add-subdomains acme acme.example uk.acme.example de.acme.example",
 		Args:    ValidateArgs(cobra.MinimumNArgs(3)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return res.runAndPrint(cmd, api.Do.AddSubdomains.Spec, args[:2], api.NewSubdomains{Names: args[2:]})
+			return res.runAndPrint(cmd, api.Do.AddSubdomains.Spec, args[:2], api.NewSubdomains{Names: args[2:], Connection: connection})
 		},
 	}
+	cmd.Flags().StringVar(&connection, "connection", "",
+		"`ID` of the connection for the subdomains' users; required if one of several connections lists the domain")
+	return cmd
 }
 
 func newMoveUsersCommand(t *target) *cobra.Command {

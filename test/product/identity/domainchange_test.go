@@ -34,10 +34,11 @@ func (c *company) rebrand(p *person) *person {
 	return p
 }
 
-// announceDomain follows the guide: an owner moves the users, and directory sync renames those whom it manages.
+// announceDomain follows the guide: an owner moves the users and edits those who are skipped, and
+// directory sync renames those whom it manages.
 func (c *company) announceDomain(p *person) {
 	c.T.Helper()
-	if c.moveUsers(oldDomain, newDomain).Provisioned > 0 {
+	if result := c.moveUsers(oldDomain, newDomain); result.Provisioned+result.SkippedCount > 0 {
 		c.announce(p)
 	}
 }
@@ -77,8 +78,11 @@ func wantSkipped(t *testing.T, result api.DomainChangeResult, want map[string]st
 func TestDomainChange_newNameIDSignsInAsTheFormerUser(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withNameID)
-	ann, ida := employAnn(c), newPerson("Ida Berg", "ida@acme.example")
+	ann, ida := c.employ("Ann Lee", "ann@acme.example"), newPerson("Ida Berg", "ida@acme.example")
 	c.invite(ida)
+	var team api.Team
+	c.Call("POST", "/teams", `{"name":"Sales"}`, &team)
+	c.Call("PUT", "/teams/"+team.ID+"/members/"+ann.user, "{}", nil)
 	before := c.account(ann)
 	c.rebrand(ann)
 	c.rebrand(ida)
@@ -88,8 +92,8 @@ func TestDomainChange_newNameIDSignsInAsTheFormerUser(t *testing.T) {
 	c.want(directory.HoldChangedNames, before)
 	c.want(ann.user, c.account(ann))
 	c.want(ida.user, c.account(ida))
-	if role := c.access(ann.user).Role; role != "administrator" {
-		t.Errorf("Ann has the role %q", role)
+	if teams := c.access(ann.user).Teams; len(teams) != 1 {
+		t.Errorf("Ann has the teams %+v", teams)
 	}
 	if result := c.moveUsers(oldDomain, newDomain); result.Count != 0 {
 		t.Errorf("repeating the move gave %+v", result)
@@ -101,7 +105,7 @@ func TestDomainChange_newNameIDSignsInAsTheFormerUser(t *testing.T) {
 func TestDomainChange_isInTheFeedAndTheAuditLog(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withNameID)
-	ann, bob := employAnn(c), c.employ("Bob Ray", "bob@acme.example")
+	ann, bob := c.employ("Ann Lee", "ann@acme.example"), c.employ("Bob Ray", "bob@acme.example")
 	c.setActive(bob, false)
 	c.rebrand(ann)
 	c.moveUsers(oldDomain, newDomain)
@@ -115,7 +119,7 @@ func TestDomainChange_isInTheFeedAndTheAuditLog(t *testing.T) {
 func TestDomainChange_keepsLeaversAndBlockedUsersOut(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withNameID)
-	ann, bob := employAnn(c), c.employ("Bob Ray", "bob@acme.example")
+	ann, bob := c.employ("Ann Lee", "ann@acme.example"), c.employ("Bob Ray", "bob@acme.example")
 	c.setActive(ann, false)
 	c.Call("POST", "/users/"+bob.user+"/block", "", nil)
 	c.rebrand(ann)
@@ -124,6 +128,24 @@ func TestDomainChange_keepsLeaversAndBlockedUsersOut(t *testing.T) {
 	c.want(oidc.ReasonBlocked, c.account(c.rebrand(bob)))
 	c.setActive(ann, true)
 	c.want(ann.user, c.account(ann))
+}
+
+func TestDomainChange_keepsOutASkippedAdministratorWhoHasLeft(t *testing.T) {
+	t.Parallel()
+	for name, leave := range map[string]func(*company, *person){
+		"deactivated": func(c *company, p *person) { c.setActive(p, false) },
+		"deleted":     func(c *company, p *person) { c.remove(p) },
+		"blocked":     func(c *company, p *person) { c.Call("POST", "/users/"+p.user+"/block", "", nil) },
+	} {
+		c := newCompany(t, withNameID)
+		ann := employAnn(c)
+		leave(c, ann)
+		c.rebrand(ann)
+		wantSkipped(t, c.moveUsers(oldDomain, newDomain), map[string]string{"ann": api.SkipProtected})
+		if got := c.resultOf(ann); got != refused && !strings.HasPrefix(string(got), "held") {
+			t.Errorf("%s: the sign-in with the new address gave %q", name, got)
+		}
+	}
 }
 
 func TestDomainChange_keepsDeletedUsersOutUnderBothAddresses(t *testing.T) {
@@ -406,7 +428,7 @@ func TestDomainChange_accountOfAnEarlyDuplicateCanBeMoved(t *testing.T) {
 	c.want(ann.user, c.account(ann))
 }
 
-func TestDomainChange_movesOwnersOnlyWithPermission(t *testing.T) {
+func TestDomainChange_skipsOwnersAndAdministrators(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withNameID)
 	ann, omar := c.employ("Ann Lee", "ann@acme.example"), c.employ("Omar Ali", "omar@acme.example")
@@ -417,13 +439,22 @@ func TestDomainChange_movesOwnersOnlyWithPermission(t *testing.T) {
 	for _, owner := range []*person{olga, omar, otto} {
 		c.Call("PUT", "/users/"+owner.user+"/roles/owner", "{}", nil)
 	}
+	ada, adam := c.employ("Ada Roy", "ada@acme.example"), c.employ("Adam Roy", "adam@acme.example")
+	for _, administrator := range []*person{ada, adam} {
+		c.Call("PUT", "/users/"+administrator.user+"/roles/administrator", "{}", nil)
+	}
 	c.setActive(omar, false)
 	c.remove(otto)
+	c.remove(adam)
 	c.rebrand(ann)
 	request := c.moveRequest(oldDomain, newDomain, false)
 	request.Token = c.CreateAPIKeyAuthHeader(`"rights":["domain-moves:write"]`)
 	result := regiontest.FetchJSON[api.DomainChangeResult](c.AdminEnv, request)
-	wantSkipped(t, result, map[string]string{"olga": api.SkipProtected, "omar": api.SkipProtected, "otto": api.SkipProtected})
+	want := map[string]string{}
+	for _, name := range []string{"olga", "omar", "otto", "ada", "adam"} {
+		want[name] = api.SkipProtected
+	}
+	wantSkipped(t, result, want)
 	if result.Count != 1 || c.user(olga.user).Email() != olga.email {
 		t.Errorf("the move gave %+v", result)
 	}
@@ -431,7 +462,8 @@ func TestDomainChange_movesOwnersOnlyWithPermission(t *testing.T) {
 	request.Session, _ = c.Env.OpenLocalSession(c.ID, olga.email, directory.ResourceID(olga.user))
 	request.Site = "same-origin"
 	result = regiontest.FetchJSON[api.DomainChangeResult](c.AdminEnv, request)
-	if wantSkipped(t, result, map[string]string{"olga": api.SkipSelf}); result.Count != 2 {
+	want["olga"] = api.SkipSelf
+	if wantSkipped(t, result, want); result.Count != 0 {
 		t.Errorf("Olga's move gave %+v", result)
 	}
 }
@@ -508,7 +540,7 @@ func TestDomainChange_continuesAfterTheLimitOfOneRequest(t *testing.T) {
 func TestDomainChange_consoleShowsAPreviewFirst(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, withNameID)
-	ann := c.rebrand(employAnn(c))
+	ann := c.rebrand(c.employ("Ann Lee", "ann@acme.example"))
 	c.remove(c.employ("Cy Park", "cy@acme.example"))
 	console := regiontest.OpenSAMLConsole(c.SAMLOrg)
 	console.Want("/domains", "Move users to another domain")
@@ -538,5 +570,22 @@ func TestAddedDomain_endsTheHoldsOfItsProvisionedUsers(t *testing.T) {
 	}
 	for _, p := range people {
 		c.want(p.user, c.account(p))
+	}
+}
+
+func TestSubdomain_ownerChoosesItsConnectionInTheConsole(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t, withOkta)
+	c.addDomain("labs.example")
+	c.tenant.Propose(&command.PutConnection{
+		ID: "labs", Issuer: "https://idp.labs.example", ClientID: "domicile", Enabled: true, Domains: []string{"labs.example"},
+	})
+	console := regiontest.OpenSAMLConsole(c.SAMLOrg)
+	console.Want("/domains", "Connection for their users")
+	fields := []string{"parent", "labs.example", "names", "uk.labs.example"}
+	regiontest.WantMainText(t, console.FillIn("/domains", "add-subdomains", fields...), "choose the connection")
+	regiontest.WantMainText(t, console.FillIn("/domains", "add-subdomains", append(fields, "connection_id", "labs")...), "was added")
+	if connection, ok := c.State().ConnectionByListedDomain("uk.labs.example"); !ok || connection.ID != "labs" {
+		t.Error("the subsidiary's connection does not list the subdomain")
 	}
 }
