@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 
 	"domicile/fsm/state"
@@ -16,7 +17,8 @@ func TestNamedLink_followsItsOrganizationAndNotTheSlug(t *testing.T) {
 	first := env.MustDo(http.StatusCreated, regiontest.AdminRequest{
 		Method: "POST", Path: regiontest.OrganizationsPath, Body: `{"slug":"acme","name":"First"}`,
 	})["id"].(string)
-	cookie := env.SignInAsStaff(api.NewConsoleLink{Name: "ann", Permissions: []string{"organizations:write", "people:write"}, Organizations: []string{"acme"}})
+	all := slices.DeleteFunc(slices.Clone(api.Permissions), func(p string) bool { return p == api.PermissionConsoleLinks })
+	cookie := env.SignInAsStaff(api.NewConsoleLink{Name: "ann", Permissions: all, Organizations: []string{"acme"}})
 	want := func(status int, method, path, body string) {
 		t.Helper()
 		got := env.Do(regiontest.AdminRequest{Method: method, Path: path, Body: body, LinkCookie: cookie, Site: "same-origin"})
