@@ -32,7 +32,7 @@ func TestCommand_EncodeWithLevel(t *testing.T) {
 			want = levels.V0_5
 		case p == settledSamples[1]:
 			want = levels.V0_44
-		case p == changedGroupIDSample, p == paddedUserSample:
+		case p == changedGroupIDSample, p == paddedUserSample, p == aliasSample:
 			want = levels.First
 		case slices.Contains(holderSamples, p), slices.Contains(restoredSamples, p), slices.Contains(movedTeamSamples, p):
 			want = levels.V0_43
