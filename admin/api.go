@@ -33,7 +33,7 @@ func (s *Service) describeAPI(a *directory.API) api.API {
 			AssertionLifetime: int64(time.Duration(a.AssertionLifetime) * time.Microsecond / time.Second),
 		},
 		Rotating:    a.IsRotating(),
-		CreatorLeft: a.Author.IsRevoked(),
+		CreatorLeft: a.Authors.IsRevoked(),
 		Issuer:      s.deps.Region.Issuer(),
 		Created:     a.Created.UTC(),
 		Modified:    a.Modified.UTC(),

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"domicile/fsm/command"
 	"domicile/fsm/directory"
 	"domicile/internal/api"
 )
@@ -44,7 +43,7 @@ func (s *Service) createConsoleLink(ctx context.Context, call api.Call, in api.N
 		}
 	}
 	out := api.ConsoleLink{Permissions: key.Rights, Organizations: convertIDs[string](key.Organizations)}
-	if isNamed := in.Name != "" || len(key.Rights) > 0 || len(key.Organizations) > 0 || in.Lifetime != 0; isNamed {
+	if len(key.Rights) > 0 { // Only a named link has permissions.
 		key.SessionEnds = key.Expires
 		out.Name, out.Ends = key.Name, key.SessionEnds.UTCOrNil()
 	}
@@ -69,13 +68,13 @@ func validateConsoleLink(call api.Call, in *api.NewConsoleLink) error {
 	case strings.Contains(in.Name, "@"):
 		return directory.Errorf(directory.KindInvalid, "name",
 			"use a handle instead of an email address, because the name stays in customers' audit logs")
-	// Only the operator's own link, which has no name, gets all permissions. An empty list is more likely a mapping that has matched nothing.
-	case !hasPermissions && (in.Name != "" || in.Permissions != nil):
-		return directory.Errorf(directory.KindInvalid, "permissions", "give the link a set, or at least one permission")
 	case in.Organizations != nil && len(in.Organizations) == 0:
 		return directory.Errorf(directory.KindInvalid, "organizations", "list at least one organization, or omit the field")
 	case in.Lifetime != 0 && in.Lifetime < int64(minLinkLifetime/time.Second):
 		return directory.Errorf(directory.KindInvalid, "lifetime", "the lifetime must be from one minute to 12 hours")
+	// Only the operator's own link, which has no fields, gets all permissions.
+	case !hasPermissions && (in.Name != "" || in.Permissions != nil || in.Organizations != nil || in.Lifetime != 0):
+		return directory.Errorf(directory.KindInvalid, "permissions", "give the link a set, or at least one permission")
 	}
 	for _, permission := range in.Permissions {
 		if permission == api.PermissionConsoleLinks || !slices.Contains(api.Permissions, permission) {
@@ -95,14 +94,15 @@ func (s *Service) revokeConsoleLinks(ctx context.Context, call api.Call, in api.
 	if call.ViaConsoleLink {
 		return out, namedLinkError()
 	}
-	_, links, err := s.findActiveKeys(ctx, call, func(k *directory.Key) bool {
+	cascade := in.Cascade == nil || *in.Cascade
+	view, links, err := s.findActiveKeys(ctx, call, func(k *directory.Key) bool {
 		mayRevoke := call.Actor == directory.ActorOperator || call.Actor == k.Actor
 		return k.IsNamedLink() && mayRevoke && directory.Fold(k.Name) == directory.Fold(in.Name)
 	})
 	for _, link := range links {
 		call.ID = string(link.ID)
-		_, err := s.Propose(ctx, call, &command.DeleteKey{ID: link.ID})
-		if holder := newKeyCaller(link); err == nil && holder.Can(api.Do.CreateOrganizationKey.Spec.Needs()) {
+		_, err := s.Propose(ctx, call, newDeleteKey(view, link.ID, !cascade))
+		if holder := newKeyCaller(link); err == nil && cascade && holder.Can(api.Do.CreateOrganizationKey.Spec.Needs()) {
 			err = s.revokeDescendants(ctx, call)
 		}
 		if err == nil {

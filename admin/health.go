@@ -8,7 +8,6 @@ import (
 
 	"domicile/admin/connection"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 	"domicile/internal/api"
 	"domicile/internal/collections"
@@ -59,7 +58,7 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 		SyncStoppedSince:     findSyncStop(view, o, now),
 		FailingConnections:   findFailingConnections(o, since),
 		SyncFailing:          isSyncFailing(o, since),
-		PaddedUsers:          findPaddedUsers(view, o),
+		PaddedUsers:          findPaddedUsers(o),
 		SyncThrottling:       findSyncThrottling(o, now),
 		SyncFailures: collections.Map(findUnresolvedSyncFailures(o, since), func(row *directory.SyncRow) api.SyncRow {
 			return toAPISyncRow(disclosure.RedactSyncRow(call.Caller, row), o)
@@ -68,17 +67,10 @@ func (s *Service) getHealth(ctx context.Context, call api.Call, _ api.None) (api
 }
 
 // findPaddedUsers returns the IDs of the users whose user name the upgrade could not trim.
-func findPaddedUsers(view *state.View, o *state.Organization) (ids []string) {
+func findPaddedUsers(o *state.Organization) []string {
 	const maxListed = 100
-	if view.Level() < levels.V0_44 {
-		return nil
-	}
-	for user := range o.AllUsers() {
-		if directory.IsPadded(user.UserNameKey) && len(ids) < maxListed {
-			ids = append(ids, string(user.ID))
-		}
-	}
-	return ids
+	users := o.PaddedUsers()
+	return collections.Map(users[:min(len(users), maxListed)], func(user *directory.User) string { return string(user.ID) })
 }
 
 // findFailingConnections returns the enabled connections with refusals that concern every user.

@@ -40,7 +40,7 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	if in.Cascade != nil {
 		keepWork = !*in.Cascade
 	}
-	_, err = s.Propose(ctx, call, &command.DeleteKey{ID: directory.KeyID(call.ID), KeepWork: keepWork && view.Level() >= levels.V0_44})
+	_, err = s.Propose(ctx, call, newDeleteKey(view, directory.KeyID(call.ID), keepWork))
 	if err != nil && directory.KindOf(err) != directory.KindNotFound {
 		return api.None{}, err
 	}
@@ -58,14 +58,19 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 	return api.None{}, nil
 }
 
+// newDeleteKey never returns a command that would have to wait for the end of an upgrade.
+func newDeleteKey(view *state.View, id directory.KeyID, keepWork bool) *command.DeleteKey {
+	return &command.DeleteKey{ID: id, KeepWork: keepWork && view.Level() >= levels.V0_44}
+}
+
 func descendantsRemainError(keys []api.KeyDescendant) error {
 	names := collections.Map(keys[:min(len(keys), maxNamedDescendants)], func(k api.KeyDescendant) string { return fmt.Sprintf("%q (%s)", k.Name, k.ID) })
 	if len(keys) > len(names) {
 		names = append(names, fmt.Sprintf("… (%d)", len(keys)))
 	}
 	return directory.Errorf(directory.KindConflict, "cascade",
-		"the key is revoked, but these keys and links that it created still work: %s; repeat the request with cascade=true to revoke them, "+
-			"or with cascade=false to keep them", strings.Join(names, ", ")).Because(conflict.DescendantsRemain.Alone())
+		"the key is revoked and its invitations have stopped, but these keys and links that it created still work: %s; "+
+			"repeat the request with cascade=true to revoke them, or with cascade=false to keep them", strings.Join(names, ", ")).Because(conflict.DescendantsRemain.Alone())
 }
 
 // revokeDescendants revokes all keys that were created, directly or indirectly, by the key named in the call. Each key

@@ -1,11 +1,11 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
 
+	"domicile/admin/access"
 	"domicile/fsm/directory"
 	"domicile/fsm/state"
 	"domicile/internal/api"
@@ -28,7 +28,7 @@ func (s *Service) getStoredUser(ctx context.Context, call api.Call, _ api.None) 
 		record.User = user
 		out.User = s.toAPIDeletedUser(call, o, &record)
 	} else {
-		out.User = s.toAPIUserWithGroups(call, o, user, o.GroupsOf(user.Number))
+		out.User = s.toAPIUserWithGroups(call, o, user, access.OwnGroups(o, user))
 	}
 	out.Attributes = visibleAttributes(call, o, user)
 	out.Links = findStoredLinks(o, user.ID, out.User.Deleted != nil)
@@ -93,16 +93,26 @@ func findSharedNames(o *state.Organization, user *directory.User) (shared []api.
 	period := func(name string, from, until directory.Time) {
 		shared = append(shared, api.SharedName{Name: name, From: from.UTCOrNil(), Until: until.UTCOrNil()})
 	}
+	outlasts := func(until directory.Time) bool { return deletedAt != 0 && (until == 0 || until > deletedAt) }
+	wasRenamed := len(slices.Collect(o.FormerNamesOf(user.ID))) > 0 // The user may have got a name long after their creation.
 	// add records that another user had a name until the given time, or still has it if that is 0.
 	add := func(name string, other *directory.User, until directory.Time) {
 		switch {
 		case other.ID == user.ID:
 		case until == 0 && deletedAt == 0: // Two users can share a mailbox.
 		case other.Number > user.Number:
-			period(name, min(other.Created, cmp.Or(deletedAt, other.Created)), until)
+			if outlasts(until) {
+				period(name, deletedAt, until)
+			} else {
+				period(name, other.Created, until)
+			}
 		default:
-			period(name, 0, user.Created)
-			if deletedAt != 0 && (until == 0 || until > deletedAt) {
+			if wasRenamed && !outlasts(until) {
+				period(name, 0, max(user.Created, until))
+			} else {
+				period(name, 0, user.Created)
+			}
+			if outlasts(until) {
 				period(name, deletedAt, until)
 			}
 		}
@@ -119,7 +129,7 @@ func findSharedNames(o *state.Organization, user *directory.User) (shared []api.
 			add(name, other.User, other.Deleted)
 		}
 		for former := range o.FormerHolders(name) { // The time of the rename is not stored.
-			if other := o.UserIncludingDeleted(former.User); other != nil && other.Number > user.Number {
+			if other := o.UserIncludingDeleted(former.User); other != nil && (other.Number > user.Number || wasRenamed) {
 				add(name, other, other.Modified)
 			} else if other != nil {
 				add(name, other, user.Created)

@@ -47,7 +47,7 @@ var (
 	}
 	blockUsers = bulkAction{
 		Title: "Block %d users?", Button: "Block access", Destructive: true,
-		Text: "Blocked users are signed out and cannot sign in, whatever your identity provider sends. Directory sync keeps updating them, and their roles and teams are kept for when you unblock them.",
+		Text: "Blocked users are signed out and cannot sign in, whatever your identity provider sends. Directory sync keeps updating them, and their roles and teams are kept for when you unblock them. If directory sync manages them, other users with their addresses become inactive too, and open invitations to these are deleted.",
 		list: userBulkList, requires: api.Do.BlockUser.Spec, done: "%d users are now blocked.", revokes: true,
 		spareCaller: true, apply: func(req *Request, id string) error {
 			_, err := runOp(req, api.Do.BlockUser, api.None{}, id)

@@ -7,7 +7,7 @@ import (
 	"domicile/internal/ui"
 )
 
-const returnAdvice = "If directory sync has reactivated that user, it works again after their next sign-in."
+const returnAdvice = "If directory sync has reactivated its holder, it works again after their next sign-in."
 
 // checkKeys adds the API keys and setup links whose holder is no longer an active owner.
 func (l *attentionList) checkKeys() error {
@@ -45,7 +45,7 @@ func (l *attentionList) checkInvitations() error {
 			if user.Invitation.Stopped {
 				l.add(warning, "docs/customers/when-people-change.md#ann-leaves",
 					"The invitation of %s has stopped, because its sender may no longer give this role.", user.UserName).
-					link("Review the invitation", l.req.URL("/people/"+user.ID)).Detail = l.req.Language.Text(returnAdvice)
+					link("Review the invitation", l.req.URL("/people/"+user.ID))
 			}
 		}
 	}

@@ -1,11 +1,11 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
-	"domicile/fsm/levels"
 	"domicile/fsm/state"
 )
 
@@ -17,16 +17,15 @@ var apiRule = putRule{
 func putAPI(tx *txn, p *command.PutAPI) (command.Result, *directory.Error) {
 	next := &directory.API{
 		ID: p.ID, Identifier: p.Identifier, APIFields: p.APIFields, SecretHash: p.SecretHash, PreviousHash: p.PreviousHash,
-		Author: tx.author(levels.V0_44), Created: tx.now, Modified: tx.now, Version: tx.seq,
+		Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
 	old, exists := tx.state.API(p.ID)
 	var version uint64
 	if exists {
 		next.Identifier, next.Created, version = old.Identifier, old.Created, old.Version
-		if old.SecretHash == next.SecretHash {
-			next.Author = old.Author
-		}
 	}
+	before := cmp.Or(old, new(directory.API))
+	next.Authors = tx.nextAuthors(before.Authors, sameReceivers, before.SecretHash != next.SecretHash, next.IsRotating())
 	if refusal := apiRule.check(string(p.ID), p.ExpectVersion, exists, version, state.APIs.Count(tx.state)); refusal != nil {
 		return command.Result{}, refusal
 	}

@@ -36,7 +36,9 @@ func putApplication(tx *txn, p *command.PutApplication) (command.Result, *direct
 		return command.Result{}, refusal
 	}
 	next.Created = base.Created
-	next.Authors = tx.nextAuthors(base.Authors, !exists || !base.HasSameReceivers(next), !exists || base.SecretHash != next.SecretHash)
+	before := cmp.Or(old, new(directory.Application))
+	next.Authors = tx.nextAuthors(before.Authors, compareReceivers(before.Receivers(), next.Receivers()),
+		before.SecretHash != next.SecretHash, next.IsRotating())
 	state.Applications.Put(tx.state, next)
 	// Before v0.43, any change also ends the expired grants that the sweep has not reached yet.
 	if !base.HasSameAgentRules(next) || tx.state.Level() < levels.V0_43 {

@@ -22,18 +22,43 @@ func (tx *txn) author(since uint64) directory.Author {
 	return author
 }
 
-// nextAuthors returns the authors of a webhook or an application after a change. If a person replaces the secret that the overview asks
-// about, that answers for the receiver too. A key's rotation does not, because nobody has looked.
-func (tx *txn) nextAuthors(old directory.Authors, hasNewReceiver, hasNewSecret bool) directory.Authors {
+// A receiverChange says what a command does to the URLs of a webhook or an application.
+type receiverChange int
+
+const (
+	sameReceivers   receiverChange = iota
+	editedReceivers                // some of the earlier ones remain
+	newReceivers
+)
+
+// nextAuthors returns the authors of a webhook, an application or an API after a change. If a person replaces the secret that the overview
+// asks about, that answers for the receivers too. A key's rotation does not, because nobody has looked.
+func (tx *txn) nextAuthors(old directory.Authors, receivers receiverChange, hasNewSecret, isRotating bool) directory.Authors {
 	next, caller := old, tx.author(levels.V0_44)
-	isAnswer := hasNewSecret && caller.Keys == "" && tx.state.HasCreatorLeft(tx.organizationID, old, tx.now)
-	if hasNewReceiver || isAnswer {
+	switch isAnswer := hasNewSecret && caller.Keys == "" && tx.state.HasCreatorLeft(tx.organizationID, old, tx.now); {
+	case isAnswer, receivers == newReceivers:
 		next.Receiver = caller
+	case receivers == editedReceivers:
+		next.Receiver = old.Receiver.Join(caller)
 	}
 	if hasNewSecret {
-		next.Secret = caller
+		next.Secret, next.Previous = caller, old.Secret
+	}
+	if !isRotating {
+		next.Previous = directory.Author{}
 	}
 	return next
+}
+
+// compareReceivers takes the lists of URLs before and after a change.
+func compareReceivers(old, next []string) receiverChange {
+	switch {
+	case slices.Equal(old, next):
+		return sameReceivers
+	case slices.ContainsFunc(next, func(url string) bool { return slices.Contains(old, url) }):
+		return editedReceivers
+	}
+	return newReceivers
 }
 
 // revokeAuthors stops the invitations of a key that no longer exists, and lists its other work. It reports whether there was any.

@@ -70,3 +70,16 @@ func TestChangedGroup_onlyWarnsAboutAChangeBeforeTheUpgrade(t *testing.T) {
 	l.wantTeams(2, "it member")
 	l.wantTeams(3)
 }
+
+func TestChangedGroup_keepsARestoredMemberWhomTheProviderAddsAgain(t *testing.T) {
+	l := newLedgerWithIT(t, levels.Max)
+	fields := newGroupCommand("it").GroupFields
+	fields.ExternalID = "b"
+	l.mustApplyChangeAs("token:idp", "acme", &command.UpdateGroup{ID: "it", Fields: &fields, Mode: command.MembersDelta, Remove: onlyUser(1)})
+	for loss := range l.organization("acme").Losses() {
+		l.mustApply("acme", &command.RestoreLoss{Loss: loss.Seq, Users: onlyUser(1)})
+	}
+	l.wantTeams(1, "it member")
+	l.updateIT("a", onlyUser(1), nil)
+	l.wantTeams(1, "it member")
+}

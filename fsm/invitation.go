@@ -124,13 +124,20 @@ func (tx *txn) supersedeUser(o *state.Organization, old, next *directory.User) {
 	tx.state.RemoveInvitedUser(o, old, next)
 }
 
-// cancelInvitations removes the pending invitations of a user whom the identity provider deactivated or deleted, or an owner blocked.
-func (tx *txn) cancelInvitations(o *state.Organization, deprovisioned *directory.User) {
-	if deprovisioned.Source != directory.SourceSCIM {
+// cancelInvitations removes the pending invitations at the user name of a SCIM user who has lost access, and at the given addresses.
+func (tx *txn) cancelInvitations(o *state.Organization, leaver *directory.User, addresses []string) {
+	if leaver.Source != directory.SourceSCIM {
 		return
 	}
-	for _, user := range findInvitedUsers(o, deprovisioned.UserNameKey, deprovisioned.Emails) {
-		tx.state.CancelInvitation(o, user)
+	name, isV0_44 := leaver.UserNameKey, tx.state.Level() >= levels.V0_44
+	if isV0_44 {
+		name = directory.TrimSpace(name)
+	}
+	for _, user := range findInvitedUsers(o, name, addresses) {
+		if isV0_44 && (user.UserNameKey == name || user.UserNameKey == leaver.Email()) { // An alias may be a colleague's address.
+			tx.state.RememberReferenceID(o, user)
+		}
+		tx.state.RemoveInvitedUser(o, user, nil)
 	}
 }
 

@@ -32,10 +32,10 @@ func (tx *txn) findTwins(o *state.Organization, user *directory.User) (found []d
 }
 
 // stopTwinsOfBlocked lets an owner's block reach as far as a deactivation by the identity provider.
-// That includes the open invitations, each of which would become a twin once it is accepted.
+// That includes the open invitations that would let the person in as another user.
 func (tx *txn) stopTwinsOfBlocked(o *state.Organization, user *directory.User) {
 	if tx.state.Level() >= levels.V0_44 {
-		tx.cancelInvitations(o, user)
+		tx.cancelInvitations(o, user, append(o.OwnAddressesOf(user), user.Email()))
 		tx.stopTwins(o, user.ID, tx.findTwins(o, user))
 	}
 }

@@ -273,3 +273,16 @@ func TestTwin_staysOutAfterTheAnswerToAnotherQuestion(t *testing.T) {
 	l.setLeaverActive(true)
 	l.assertStatus(1, true, true)
 }
+
+func TestBlock_sparesAnInvitationAtAnAliasOutsideTheDomains(t *testing.T) {
+	l := newLedgerAtMaxLevel(t)
+	l.provision(0, leaversExternalID, true)
+	l.mustApply("acme", &command.CreateUser{ID: "pat", Source: directory.SourceInvited, UserFields: namedUserFields("pat@home.example", true)})
+	fields := testUserFields(0, true)
+	fields.Emails = append(fields.Emails, "pat@home.example")
+	l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: fields})
+	l.mustApply("acme", setBlocked(0, true))
+	if _, exists := l.organization("acme").User("pat"); !exists {
+		t.Error("the invitation is gone")
+	}
+}

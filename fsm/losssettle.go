@@ -9,8 +9,8 @@ import (
 	"domicile/fsm/state"
 )
 
-// The code in this file settles lost access once somebody ends its restored form on purpose. The same access can be
-// part of several losses, including the one that records this end, so it is settled in all of them. Access that is lost
+// The code in this file settles lost access once somebody ends its restored form on purpose. The same membership or
+// grant can be part of several losses, including the one that records this end, so it is settled in all of them. Access that is lost
 // again later has a new fact, which is open.
 
 // settleMembership settles what a user lost through a group, or through a group that it has replaced.

@@ -163,7 +163,7 @@ func replaceUser(tx *txn, o *state.Organization, u *command.ReplaceUser) (comman
 		tx.deactivatedUser = true
 		tx.noteRemovalForGoogle(o, old, next.ExternalID)
 		if !u.KeepInvitations {
-			tx.cancelInvitations(o, old)
+			tx.cancelInvitations(o, old, old.Emails)
 		}
 		tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeactivated}, directory.LostActiveStatus, old)
 		tx.stopTwins(o, u.ID, tx.findTwinsOfLeaver(o, old, next))
@@ -277,7 +277,7 @@ func deleteUser(tx *txn, o *state.Organization, d *command.DeleteUser) (command.
 	tx.deactivatedUser = user.Active
 	tx.recordProviderLoss(o, directory.LossStep{Cause: directory.LossDeleted}, directory.LostAccount, user)
 	if !d.KeepInvitations {
-		tx.cancelInvitations(o, user)
+		tx.cancelInvitations(o, user, user.Emails)
 	}
 	tx.stopTwins(o, d.ID, twins)
 	tx.subject = userSyncSubject(user, "")

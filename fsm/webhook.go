@@ -16,7 +16,7 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		ID: p.ID, Organization: tx.organizationID, WebhookFields: p.WebhookFields, Secret: p.Secret, Previous: p.Previous,
 		HeaderValue: p.NewHeaderValue, ClientSecret: p.NewClientSecret, Actor: tx.actor, Created: tx.now, Modified: tx.now, Version: tx.seq,
 	}
-	next.Authors = cmp.Or(p.Authors, tx.nextAuthors(directory.Authors{}, true, true))
+	next.Authors = cmp.Or(p.Authors, tx.nextAuthors(directory.Authors{}, newReceivers, true, false))
 	newest := directory.HoldResolved
 	switch level := tx.state.Level(); {
 	case level < levels.V0_19:
@@ -49,7 +49,9 @@ func putWebhook(tx *txn, p *command.PutWebhook) (command.Result, *directory.Erro
 		return command.Result{}, directory.OutdatedSkipError()
 	case exists:
 		keepStreamCredentials(old, next)
-		next.Actor, next.Authors = old.Actor, tx.nextAuthors(old.Authors, next.URL != old.URL, !bytes.Equal(next.Secret, old.Secret))
+		next.Actor = old.Actor
+		next.Authors = tx.nextAuthors(old.Authors, compareReceivers([]string{old.URL}, []string{next.URL}),
+			!bytes.Equal(next.Secret, old.Secret), len(next.Previous) > 0)
 		next.Created = old.Created
 		next.WebhookProgress = old.WebhookProgress
 		next.Resume = 0 // retry immediately, so that the caller sees whether the change works

@@ -51,6 +51,7 @@ func (tx *txn) trimExistingUser(o *state.Organization, old *directory.User) {
 	next := trimUser(old)
 	if holder, taken := o.UserByName(next.UserNameKey); taken && holder.ID != old.ID {
 		next.UserName, next.UserNameKey = old.UserName, old.UserNameKey
+		o.NotePaddedUser(old.ID)
 	}
 	if equalUsers(old, next) {
 		return

@@ -58,3 +58,25 @@ func TestMigration_trimsStoredUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestPaddedName_stillReachesTheTwinAndTheInvitation(t *testing.T) {
+	l := newLedgerAt(t, levels.V0_43)
+	padded := func(name string, active bool) command.UserFields {
+		return command.UserFields{UserName: name + " ", UserNameKey: name + " ", Attributes: "{}"}.WithActive(active)
+	}
+	for name, source := range map[string]directory.Source{"ann@acme.example": directory.SourceJIT, "bo@acme.example": directory.SourceInvited} {
+		l.mustApply("acme", &command.CreateUser{ID: directory.ResourceID(name), Source: source, UserFields: namedUserFields(name, true)})
+		l.mustApply("acme", &command.CreateUser{ID: directory.ResourceID("scim " + name), Source: directory.SourceSCIM, UserFields: padded(name, true)})
+	}
+	l.mustApply("", &command.RaiseLevel{Level: levels.V0_44})
+	l.fsm = cloneViaSnapshot(t, l.fsm)
+	if o := l.organization("acme"); len(o.Twins(levels.Max)) != 1 || len(o.PaddedUsers()) != 2 {
+		t.Errorf("the twins are %+v, and the padded users %+v", o.Twins(levels.Max), o.PaddedUsers())
+	}
+	for _, name := range []string{"ann@acme.example", "bo@acme.example"} {
+		l.mustApplyChangeAs("token:idp", "acme", &command.ReplaceUser{ID: directory.ResourceID("scim " + name), UserFields: padded(name, false)})
+		if user, exists := l.organization("acme").User(directory.ResourceID(name)); exists && user.Active {
+			t.Errorf("%s is still active", name)
+		}
+	}
+}

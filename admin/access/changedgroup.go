@@ -29,7 +29,7 @@ func (s *Service) ListChangedGroups(_ context.Context, _ api.Call, o *state.Orga
 		out.Version = max(out.Version, change.Version)
 		out.Groups = append(out.Groups, api.ChangedGroup{
 			UserGroup: toAPIUserGroup(group), ExternalID: group.ExternalID, FormerExternalID: change.Former, Changed: change.At.UTC(),
-			Withholds: change.Withholds,
+			Withholds: change.Withholds, Waiting: nameWaitingMembers(o, group),
 		})
 	}
 	slices.SortStableFunc(out.Groups, func(a, b api.ChangedGroup) int {
@@ -37,6 +37,16 @@ func (s *Service) ListChangedGroups(_ context.Context, _ api.Call, o *state.Orga
 	})
 	out.Total, out.Groups = len(out.Groups), out.Groups[:min(len(out.Groups), api.MaxListedGroups)]
 	return out, nil
+}
+
+func nameWaitingMembers(o *state.Organization, group *directory.Group) (names []string) {
+	const maxNamed = 10
+	for _, member := range o.WithheldMembers(group) {
+		if user, ok := o.UserByNumber(member); ok && len(names) < maxNamed {
+			names = append(names, user.UserName)
+		}
+	}
+	return names
 }
 
 // ConfirmChangedGroups ends the warning about groups, and gives their new members access. The error is

@@ -261,20 +261,25 @@ func resolveUserID(o *state.Organization, name string) string {
 	return name
 }
 
-// RemoveTeamMember removes a user's manual membership and role override in a team. The error is KindConflict if the user
-// remains in the team through a group.
+// RemoveTeamMember removes a user's manual membership and role override in a team. An override to member outlasts a manual
+// membership, and takes a second call. The error is KindConflict if the user remains in the team through a group.
 func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.None) (api.None, error) {
 	o, err := s.findOrganizationForTeam(ctx, call)
 	if err != nil {
 		return api.None{}, err
 	}
 	membership := command.Grant{User: directory.ResourceID(call.ChildID), Team: directory.TeamID(call.ID)}
-	if _, exists := FindTeam(o, membership.Team); !exists && !hasOverride(o, membership.User, membership.Team) {
-		return api.None{}, ledger.NotFoundError("team", call.ID)
-	}
 	override := membership
 	override.Override = true
-	after, err := s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Drop: []command.Grant{membership, override}})
+	stored := findGrant(o, override)
+	if _, exists := FindTeam(o, membership.Team); !exists && stored == nil { // The team may have disappeared with its group.
+		return api.None{}, ledger.NotFoundError("team", call.ID)
+	}
+	drop := []command.Grant{membership}
+	if stored == nil || !stored.IsRestriction() || findGrant(o, membership) == nil {
+		drop = append(drop, override)
+	}
+	after, err := s.changeGrants(ctx, call, call.ChildID, &command.ChangeGrants{Drop: drop})
 	if err != nil {
 		return api.None{}, err
 	}
@@ -298,13 +303,12 @@ func (s *Service) RemoveTeamMember(ctx context.Context, call api.Call, _ api.Non
 	return api.None{}, nil
 }
 
-// hasOverride reports whether a user has an override in a team, which may have disappeared with its group.
-func hasOverride(o *state.Organization, id directory.ResourceID, team directory.TeamID) bool {
-	user, ok := o.User(id)
-	if ok {
-		_, ok = o.Grant(&directory.Grant{User: user.Number, Team: team, Override: true})
+// findGrant returns a user's stored membership or override in a team, or nil.
+func findGrant(o *state.Organization, g command.Grant) (grant *directory.Grant) {
+	if user, ok := o.User(g.User); ok {
+		grant, _ = o.Grant(&directory.Grant{User: user.Number, Team: g.Team, Override: g.Override})
 	}
-	return ok
+	return grant
 }
 
 func (s *Service) changeGrants(

@@ -43,7 +43,7 @@ func ToAPIUserAccess(o *state.Organization, user *directory.User, derived *direc
 func (s *Service) StoredAccess(view *state.View, o *state.Organization, caller api.Caller, user *directory.User) api.UserAccess {
 	active := *user
 	active.Active = true
-	var facts directory.Facts = o
+	var facts directory.Facts = beforeReuse{o, user}
 	if deleted, ok := o.DeletedUser(user.ID); ok {
 		facts = afterRestore{o, deleted}
 	}
@@ -52,6 +52,32 @@ func (s *Service) StoredAccess(view *state.View, o *state.Organization, caller a
 	out.Dormant = findDormantOverrides(o, facts, user, s.now())
 	nameActors(view, o, caller, &out)
 	return out
+}
+
+// beforeReuse leaves out the memberships that a user's record got after it may have passed to another person.
+type beforeReuse struct {
+	*state.Organization
+	user *directory.User
+}
+
+func (f beforeReuse) MembershipsOf(user directory.Number) iter.Seq[directory.Membership] {
+	all := f.Organization.MembershipsOf(user)
+	if f.FormerPersonOf(f.user) == nil {
+		return all
+	}
+	absence, _ := f.Absence(f.user.ID)
+	return collections.Filter(all, func(m directory.Membership) bool { return int64(m.Since) < absence.Asked.UTC().Unix() })
+}
+
+// OwnGroups iterates over the groups that list a user, except those of the next person to get the user's record.
+func OwnGroups(o *state.Organization, user *directory.User) iter.Seq[directory.Number] {
+	var groups []directory.Number
+	for m := range (beforeReuse{o, user}).MembershipsOf(user.Number) {
+		if m.Restored == 0 {
+			groups = append(groups, m.Group.Number)
+		}
+	}
+	return slices.Values(groups)
 }
 
 // afterRestore adds the memberships that a deleted user would get back.

@@ -63,7 +63,7 @@ func (s *Service) assignSubdomains(ctx context.Context, call api.Call, add *comm
 		next := *connection
 		for _, name := range names {
 			switch {
-			case len(connection.Domains) == 0, slices.Contains(connection.Domains, name):
+			case slices.Contains(connection.Domains, name), servesUnlistedDomains(o, connection):
 			case listsDomainAbove(connection, name):
 				next.Domains = append(slices.Clip(next.Domains), name)
 			default:
@@ -106,6 +106,14 @@ func checkNeedsNoConnection(o *state.Organization, names []string) error {
 		}
 	}
 	return nil
+}
+
+// servesUnlistedDomains reports whether a connection is the oldest enabled one without a list of domains.
+func servesUnlistedDomains(o *state.Organization, connection *directory.Connection) bool {
+	takesAll := func(c *directory.Connection) bool { return c.Enabled && len(c.Domains) == 0 }
+	return takesAll(connection) && !slices.ContainsFunc(slices.Collect(o.Connections()), func(c *directory.Connection) bool {
+		return takesAll(c) && c.Created < connection.Created
+	})
 }
 
 func listsDomainAbove(connection *directory.Connection, name string) bool {

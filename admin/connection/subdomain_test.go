@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"domicile/admin/apitest"
 	"domicile/fsm/command"
@@ -161,6 +162,9 @@ func TestSubdomains_ofAListedDomainNeedAConnection(t *testing.T) {
 	apitest.WantRejected(t, h, api.Do.AddSubdomains, labs, directory.KindConflict, "names", request("labs", "sold.labs.example"))
 	apitest.WantRejected(t, h, api.Do.AddSubdomains, apitest.AsOwner(org, "acme.example"), directory.KindConflict, "connection_id",
 		request("labs", "de.acme.example"))
+	h.Ledger.Advance(time.Second)
+	connect("newer")
+	apitest.WantRejected(t, h, api.Do.AddSubdomains, labs, directory.KindConflict, "connection_id", request("newer", "uk.labs.example"))
 	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("labs", "uk.labs.example"))
 	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("main", "de.labs.example"))
 	apitest.Run(t, h, api.Do.AddSubdomains, labs, request("labs", "de.labs.example")) // An existing name stays as it is.

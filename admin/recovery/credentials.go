@@ -24,7 +24,7 @@ func (p *planner) restoreCredentials() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
 				ID: old.ID, Name: old.Name, RedirectURIs: old.RedirectURIs,
-				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous, Author: old.Author,
+				SecretHash: old.SecretHash, SecretExpires: old.SecretExpires, Previous: old.Previous, Author: p.currentAuthor(old.Author),
 			}
 			s := newClientStep(changeRestore, old, create).requireOptIn(reasonClientSecrets)
 			s.remark = reasonClientSecrets
@@ -33,14 +33,14 @@ func (p *planner) restoreCredentials() {
 	}
 	for old := range p.then.MachineClients() {
 		if _, exists := p.now.MachineClient(old.ID); !exists {
-			create := &command.CreateMachineClient{ID: old.ID, MachineClientFields: old.MachineClientFields, Author: old.Author}
+			create := &command.CreateMachineClient{ID: old.ID, MachineClientFields: old.MachineClientFields, Author: p.currentAuthor(old.Author)}
 			p.applyStep(newStep(changeRestore, old.ID, old.Name, create).requireOptIn(reasonRevoked))
 		}
 	}
 	for old := range p.then.TokensOf(directory.TokenBearer, "") {
 		if _, exists := p.now.Token(old.ID); !exists && !old.Expired(at) {
 			create := &command.CreateToken{Tokens: []command.NewToken{{
-				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Author: old.Author,
+				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Author: p.currentAuthor(old.Author),
 			}}}
 			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reasonRevoked))
 		}
@@ -52,14 +52,28 @@ func (p *planner) restoreCredentials() {
 	}
 }
 
+// currentAuthor gives an author from the backup what has happened since: a new address of the root user, whose account may have passed
+// to another person, or the revocation of a key.
+func (p *planner) currentAuthor(author directory.Author) directory.Author {
+	id, now := p.now.Record().ID, p.now.region
+	if user, ok := p.then.UserByActor(author.Creator); ok && user.Source == directory.SourceRoot &&
+		p.then.Record().RootEmail != p.now.Record().RootEmail && now.Level() >= levels.V0_44 {
+		author.Creator = directory.ActorFormerRoot
+	}
+	for actor := range strings.FieldsSeq(author.Keys) {
+		key, existed := p.then.region.KeyByActor(id, actor)
+		if _, exists := now.KeyByActor(id, actor); existed && !exists && !key.Expired(now.Timestamp()) {
+			author.Creator = actor
+		}
+	}
+	return author
+}
+
 // restoreKey never undoes an adoption that the audit log shows. The key's program has the new secret, and only the former holder would
 // gain from the old one.
 func (p *planner) restoreKey(old *directory.Key) {
 	fields := p.then.region.KeyFieldsForRestore(old)
-	if holder, ok := p.then.UserByActor(fields.Creators[0]); ok && holder.Source == directory.SourceRoot &&
-		p.then.Record().RootEmail != p.now.Record().RootEmail && p.now.region.Level() >= levels.V0_44 {
-		fields.Creators[0] = directory.ActorFormerRoot // The account may have passed to another person.
-	}
+	fields.Creators[0] = p.currentAuthor(directory.Author{Creator: fields.Creators[0]}).Creator
 	s := newStep(changeRestore, old.ID, old.Name, &command.CreateKey{ID: old.ID, Hash: old.Hash, KeyFields: fields})
 	switch {
 	case p.wasAdoptedSinceBackup(old):

@@ -20,7 +20,10 @@ func (p *planner) restoreWebhooks() {
 		}
 		put := toPutWebhook(old)
 		put.SetCursor, put.From = true, p.staleCursor(old)
-		put.NewHeaderValue, put.NewClientSecret, put.Authors = old.HeaderValue, old.ClientSecret, old.Authors
+		put.NewHeaderValue, put.NewClientSecret = old.HeaderValue, old.ClientSecret
+		put.Authors = directory.Authors{
+			Receiver: p.currentAuthor(old.Authors.Receiver), Secret: p.currentAuthor(old.Authors.Secret), Previous: p.currentAuthor(old.Authors.Previous),
+		}
 		s := newWebhookStep(changeRestore, old, &put)
 		s.WidensAccess = !old.Paused
 		if !p.wasOnlyDeleted(old) {

@@ -24,7 +24,7 @@ func (p *PutAPI) fields(f wire.Fields) {
 	wire.Text(f, &p.Identifier)
 	f.Fixed(p.SecretHash[:])
 	f.Fixed(p.PreviousHash[:])
-	record.APIFields(f, &p.APIFields, new(directory.Author))
+	record.APIFields(f, &p.APIFields, new(directory.Authors))
 }
 
 // DeleteAPI deletes an API. Its machine clients remain, but cannot get tokens.

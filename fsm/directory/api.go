@@ -12,9 +12,9 @@ type API struct {
 	ID         APIID
 	Identifier string // the resource parameter (RFC 8707) and the audience of tokens; unique in the region
 	APIFields
-	SecretHash   Hash   // hash of the secret with which the API introspects tokens
-	PreviousHash Hash   // hash of the previous secret during a rotation; zero otherwise
-	Author       Author // who was shown the secret
+	SecretHash   Hash // hash of the secret with which the API introspects tokens
+	PreviousHash Hash // hash of the previous secret during a rotation; zero otherwise
+	Authors      Authors
 	Created      Time
 	Modified     Time
 	Version      uint64

@@ -151,7 +151,7 @@ func validateRedirectLimits(field string, uris ...string) error {
 	return nil
 }
 
-// HasSameReceivers reports whether two versions of an application send tokens and users' data to the same places.
-func (a *Application) HasSameReceivers(b *Application) bool {
-	return slices.Equal(a.RedirectURIs, b.RedirectURIs) && a.BackChannelURI == b.BackChannelURI && slices.Equal(a.ClientDocuments, b.ClientDocuments)
+// Receivers returns the URLs that get the application's tokens and its users' data.
+func (a *Application) Receivers() []string {
+	return slices.DeleteFunc(slices.Concat(a.RedirectURIs, a.ClientDocuments, []string{a.BackChannelURI}), func(url string) bool { return url == "" })
 }

@@ -22,13 +22,28 @@ func NewAuthor(chain []string) Author {
 }
 
 // IsRevoked reports whether one of the keys or links was revoked together with what it had created.
-func (o Author) IsRevoked() bool { return strings.HasPrefix(o.Creator, ActorKeyPrefix) }
+func (a Author) IsRevoked() bool { return strings.HasPrefix(a.Creator, ActorKeyPrefix) }
+
+// maxJoinedKeys limits the keys that Join remembers.
+const maxJoinedKeys = 100
+
+// Join returns the author of something that another caller has added to.
+func (a Author) Join(other Author) Author {
+	if a.IsRevoked() {
+		return a
+	}
+	added := strings.Fields(other.Keys)
+	keys := append(slices.DeleteFunc(strings.Fields(a.Keys), func(key string) bool { return slices.Contains(added, key) }), added...)
+	return Author{other.Creator, strings.Clone(strings.Join(keys[max(0, len(keys)-maxJoinedKeys):], " "))}
+}
 
 // Authors belongs to a record that sends data somewhere and also has a secret. Different callers may have set the two.
-type Authors struct{ Receiver, Secret Author }
+type Authors struct {
+	Receiver, Secret Author
+	Previous         Author // of the secret that a rotation in progress replaces
+}
 
-// IsRevoked reports whether either author is revoked.
-func (o Authors) IsRevoked() bool { return o.Receiver.IsRevoked() || o.Secret.IsRevoked() }
-
-// Return marks a user whom the identity provider has reactivated, and who has not signed in since.
-type Return struct{ User ResourceID }
+// IsRevoked reports whether any of the authors is revoked.
+func (a Authors) IsRevoked() bool {
+	return a.Receiver.IsRevoked() || a.Secret.IsRevoked() || a.Previous.IsRevoked()
+}

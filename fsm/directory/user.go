@@ -138,3 +138,6 @@ func IsASCII(s string) bool {
 	}
 	return true
 }
+
+// UserMark is the record of a table that only lists users.
+type UserMark struct{ User ResourceID }

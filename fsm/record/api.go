@@ -14,11 +14,11 @@ func API(f wire.Fields, a *directory.API) {
 	wire.Int(f, &a.Created)
 	wire.Int(f, &a.Modified)
 	wire.Uint(f, &a.Version)
-	APIFields(f, &a.APIFields, &a.Author)
+	APIFields(f, &a.APIFields, &a.Authors)
 }
 
-// APIFields reads or writes the last fields of a command or a record. The author is always zero in a command.
-func APIFields(f wire.Fields, a *directory.APIFields, author *directory.Author) {
+// APIFields reads or writes the last fields of a command or a record. The authors are always zero in a command.
+func APIFields(f wire.Fields, a *directory.APIFields, authors *directory.Authors) {
 	wire.Text(f, &a.Name)
 	wire.TextList(f, &a.Scopes)
 	wire.TextList(f, &a.Applications)
@@ -29,7 +29,7 @@ func APIFields(f wire.Fields, a *directory.APIFields, author *directory.Author) 
 	f.Later(levels.V0_43, func(f wire.Fields) {
 		wire.TextList(f, &a.DefaultScopes)
 		wire.Int(f, &a.AssertionLifetime)
-		f.Later(levels.V0_44, func(f wire.Fields) { Author(f, author) })
+		f.Later(levels.V0_44, func(f wire.Fields) { Authors(f, authors) })
 	})
 }
 

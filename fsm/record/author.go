@@ -5,14 +5,13 @@ import (
 	"domicile/fsm/wire"
 )
 
-func Author(f wire.Fields, o *directory.Author) {
-	wire.Text(f, &o.Creator)
-	wire.Text(f, &o.Keys)
+func Author(f wire.Fields, a *directory.Author) {
+	wire.Text(f, &a.Creator)
+	wire.Text(f, &a.Keys)
 }
 
-func Authors(f wire.Fields, o *directory.Authors) {
-	Author(f, &o.Receiver)
-	Author(f, &o.Secret)
+func Authors(f wire.Fields, a *directory.Authors) {
+	Author(f, &a.Receiver)
+	Author(f, &a.Secret)
+	Author(f, &a.Previous)
 }
-
-func Return(f wire.Fields, r *directory.Return) { wire.Text(f, &r.User) }

@@ -117,3 +117,5 @@ func Reference(f wire.Fields, r *directory.Reference) {
 	wire.Text(f, &r.ID)
 	wire.Text(f, &r.Value)
 }
+
+func UserMark(f wire.Fields, m *directory.UserMark) { wire.Text(f, &m.User) }

@@ -28,11 +28,11 @@ func (o *Organization) HasLeft(now directory.Time, authors ...directory.Author) 
 // HasCreatorLeft is like HasLeft, for a record of an organization or of the region.
 func (t *tables) HasCreatorLeft(organization directory.OrganizationID, authors directory.Authors, now directory.Time) bool {
 	o, ok := t.Organization(organization)
-	return authors.IsRevoked() || ok && o.HasLeft(now, authors.Receiver, authors.Secret)
+	return authors.IsRevoked() || ok && o.HasLeft(now, authors.Receiver, authors.Secret, authors.Previous)
 }
 
 // RevokeAuthors marks what revoked keys and links have created in an organization, or in the region if the ID is empty, and reports
-// whether there was any. It spares what they have created through a key that still works, until that key is revoked too.
+// whether there was any. It spares what they have created through a descendant that still works, until that is revoked too.
 func (s *State) RevokeAuthors(organization directory.OrganizationID, isRevoked func(actor string) bool) bool {
 	return s.replaceCreators(organization, func(author directory.Author) string {
 		if author.Keys == "" || author.IsRevoked() {
@@ -40,9 +40,11 @@ func (s *State) RevokeAuthors(organization directory.OrganizationID, isRevoked f
 		}
 		creator := author.Creator
 		for actor := range strings.SplitSeq(author.Keys, " ") {
-			if key, ok := s.KeyByActor(organization, actor); ok && !key.Expired(s.at) {
+			key, exists := s.KeyByActor(organization, actor)
+			switch works := exists && !key.Expired(s.at); {
+			case works && slices.Contains(s.CreatorsOf(key), creator): // An adopted key is nobody's descendant.
 				creator = author.Creator
-			} else if isRevoked(actor) {
+			case !works && isRevoked(actor):
 				creator = actor
 			}
 		}
@@ -64,6 +66,12 @@ func (s *State) DisownRootUser(o *Organization) {
 			Keys.Put(s, &next)
 		}
 	}
+	for _, request := range slices.Collect(o.ConnectionRequests()) {
+		if next := *request; request.Author == actor { // It must not be activated without a review.
+			next.Author = directory.ActorFormerRoot
+			ConnectionRequests.Put(o, &next)
+		}
+	}
 	s.replaceCreators(o.record.ID, func(author directory.Author) string {
 		if author.Creator == actor {
 			return directory.ActorFormerRoot
@@ -75,12 +83,12 @@ func (s *State) DisownRootUser(o *Organization) {
 // replaceCreators gives every author of an organization, or of the region, the creator that a function returns for it.
 func (s *State) replaceCreators(id directory.OrganizationID, creator func(directory.Author) string) (changed bool) {
 	e := authorEditor{creator: creator}
-	editAuthors(&e, s.WebhooksOf(id), func(w *directory.Webhook) authorPair { return authorPair{&w.Authors.Receiver, &w.Authors.Secret} },
+	editAuthors(&e, s.WebhooksOf(id), func(w *directory.Webhook) authorSlots { return pointTo(&w.Authors) },
 		func(w *directory.Webhook) { Webhooks.Put(s, w) })
 	if id == "" {
-		editAuthors(&e, Applications.all(s), func(a *directory.Application) authorPair { return authorPair{&a.Authors.Receiver, &a.Authors.Secret} },
+		editAuthors(&e, Applications.all(s), func(a *directory.Application) authorSlots { return pointTo(&a.Authors) },
 			func(a *directory.Application) { Applications.Put(s, a) })
-		editAuthors(&e, APIs.all(s), func(a *directory.API) authorPair { return authorPair{&a.Author} },
+		editAuthors(&e, APIs.all(s), func(a *directory.API) authorSlots { return pointTo(&a.Authors) },
 			func(a *directory.API) { APIs.Put(s, a) })
 	}
 	o, ok := s.Organization(id)
@@ -91,26 +99,30 @@ func (s *State) replaceCreators(id directory.OrganizationID, creator func(direct
 		w, _ := s.WritableOrganization(id)
 		return w
 	}
-	editAuthors(&e, Invitations.all(o), func(i *directory.Invitation) authorPair { return authorPair{&i.Sender} },
+	editAuthors(&e, Invitations.all(o), func(i *directory.Invitation) authorSlots { return authorSlots{&i.Sender} },
 		func(i *directory.Invitation) { Invitations.Put(writable(), i) })
-	editAuthors(&e, Tokens.all(o), func(t *directory.Token) authorPair { return authorPair{&t.Author} },
+	editAuthors(&e, Tokens.all(o), func(t *directory.Token) authorSlots { return authorSlots{&t.Author} },
 		func(t *directory.Token) { Tokens.Put(writable(), t) })
-	editAuthors(&e, SCIMClients.all(o), func(c *directory.SCIMClient) authorPair { return authorPair{&c.Author, &c.PreviousAuthor} },
+	editAuthors(&e, SCIMClients.all(o), func(c *directory.SCIMClient) authorSlots { return authorSlots{&c.Author, &c.PreviousAuthor} },
 		func(c *directory.SCIMClient) { SCIMClients.Put(writable(), c) })
-	editAuthors(&e, MachineClients.all(o), func(c *directory.MachineClient) authorPair { return authorPair{&c.Author} },
+	editAuthors(&e, MachineClients.all(o), func(c *directory.MachineClient) authorSlots { return authorSlots{&c.Author} },
 		func(c *directory.MachineClient) { MachineClients.Put(writable(), c) })
 	return e.changed
 }
 
-// authorPair points to the authors of a record. The second is nil if it has only one.
-type authorPair [2]*directory.Author
+// authorSlots points to the authors of a record. Unused places are nil.
+type authorSlots [3]*directory.Author
+
+func pointTo(a *directory.Authors) authorSlots {
+	return authorSlots{&a.Receiver, &a.Secret, &a.Previous}
+}
 
 type authorEditor struct {
 	creator func(directory.Author) string
 	changed bool
 }
 
-func editAuthors[T any](e *authorEditor, records iter.Seq[*T], authors func(*T) authorPair, put func(*T)) {
+func editAuthors[T any](e *authorEditor, records iter.Seq[*T], authors func(*T) authorSlots, put func(*T)) {
 	var edited []*T
 	for record := range records {
 		var next *T

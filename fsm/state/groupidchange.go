@@ -68,17 +68,22 @@ func (o *Organization) WithheldMembers(group *directory.Group) []directory.Numbe
 	return slices.DeleteFunc(o.CollectMembers(group.Number), func(member directory.Number) bool { return !change.WithholdsFrom(member) })
 }
 
-// NoteJoiningMembers makes earlier members who have left a changed group count as new ones. Call it
-// before they are added again. The numbers must be sorted.
+// NoteJoiningMembers makes earlier members who have left a changed group count as new ones, unless an
+// owner has restored their membership. Call it before they are added again. The numbers must be sorted.
 func (o *Organization) NoteJoiningMembers(group *directory.Group, joining []directory.Number) {
 	change := o.withholdingChange(group)
-	returns := func(member directory.Number) bool {
-		_, joins := slices.BinarySearch(joining, member)
-		return joins && !change.WithholdsFrom(member) && !o.IsMember(group.Number, member)
+	if change == nil {
+		return
 	}
-	if change != nil && slices.ContainsFunc(joining, returns) {
+	joining = slices.DeleteFunc(slices.Clone(joining), func(member directory.Number) bool { return o.IsMember(group.Number, member) })
+	earlier := slices.DeleteFunc(slices.Clone(change.Earlier), func(member directory.Number) bool {
+		_, joins := slices.BinarySearch(joining, member)
+		return joins
+	})
+	restored := slices.DeleteFunc(joining, func(member directory.Number) bool { return !o.IsRestoredMember(group.Number, member) })
+	if earlier = MergeNumbers(earlier, restored); !slices.Equal(earlier, change.Earlier) {
 		next := *change
-		next.Earlier = slices.DeleteFunc(slices.Clone(change.Earlier), returns)
+		next.Earlier = earlier
 		o.PutGroupIDChange(&next)
 	}
 }

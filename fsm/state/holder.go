@@ -2,34 +2,25 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
-	"domicile/fsm/record"
 )
 
 // This file decides whether what a person holds still works. The answer is derived at each use, so it comes back with the person.
 
 // returns holds the users whom only the identity provider has brought back. A leaver who has kept a SCIM credential can do that too.
-var returns = declareTable(table[*directory.Return]{
-	frame: frameReturn, fields: record.Return,
-	order: func(a, b *directory.Return) bool { return a.User < b.User },
-	onErase: func(t *table[*directory.Return], e *erasure) {
-		t.Delete(e.organization, &directory.Return{User: e.user.ID})
-	},
-	lifeCycle: lifeCycle{moved, notCopied, restored, deleted},
-})
+var returns = declareUserMarks(frameReturn)
 
 // AwaitSignIn keeps what a user holds stopped until EndReturn is called.
 func (o *Organization) AwaitSignIn(user directory.ResourceID) {
-	returns.Put(o, &directory.Return{User: directory.ResourceID(strings.Clone(string(user)))})
+	returns.Put(o, newUserMark(user))
 }
 
 // EndReturn records that a user has signed in.
 func (o *Organization) EndReturn(user directory.ResourceID) {
 	if o.awaitsSignIn(user) {
-		returns.Delete(o, &directory.Return{User: user})
+		returns.Delete(o, &directory.UserMark{User: user})
 	}
 }
 
@@ -37,7 +28,7 @@ func (o *Organization) awaitsSignIn(user directory.ResourceID) bool {
 	if returns.Count(o) == 0 {
 		return false
 	}
-	_, ok := returns.get(o, &directory.Return{User: user})
+	_, ok := returns.get(o, &directory.UserMark{User: user})
 	return ok
 }
 

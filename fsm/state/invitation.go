@@ -66,14 +66,11 @@ func (s *State) RemoveInvitedUser(o *Organization, user, successor *directory.Us
 	e.run()
 }
 
-// CancelInvitation removes an invited user because the person has lost access. Unlike an expiry, it
-// remembers the reference ID, so that the product cannot simply invite them again.
-func (s *State) CancelInvitation(o *Organization, user *directory.User) {
-	if s.level >= levels.V0_44 {
-		e := &erasure{state: s, organization: o, user: user}
-		e.recordHash(erasedReference, o.ReferenceID(directory.ReferenceUser, string(user.ID)))
-	}
-	s.RemoveInvitedUser(o, user, nil)
+// RememberReferenceID keeps a hash of the reference ID of an invited user who is about to be removed
+// because the person has lost access. The product then cannot simply invite them again.
+func (s *State) RememberReferenceID(o *Organization, user *directory.User) {
+	e := &erasure{state: s, organization: o, user: user}
+	e.recordHash(erasedReference, o.ReferenceID(directory.ReferenceUser, string(user.ID)))
 }
 
 // expireInvitation erases a user whose invitation has expired, even if that user has already been deleted.

@@ -281,7 +281,7 @@ var (
 		replacements.part, claimBlocks.part,
 		breakGlassMarks.part,
 		restoredTerms.part, lostGrants.part,
-		returns.part,
+		returns.part, paddedUsers.part,
 	}
 
 	lastParts = []snapshotPart{

@@ -113,7 +113,7 @@ var timeRules = map[byte]timeRule{
 	frameApplication: nil, frameRole: nil, frameAPI: nil, frameGroup: nil, frameSchema: nil, frameLink: nil, frameTeam: nil, frameAccess: nil,
 	frameImported: nil, frameSCIMPath: nil, framePhone: nil, frameReference: nil, frameBrand: nil, frameMachineClient: nil,
 	frameTestCopy: nil, frameGoogleBinding: nil, frameClaimBlock: nil, frameBreakGlassMark: nil,
-	frameMovedTeam: nil, frameGroupIDChange: nil, frameReturn: nil,
+	frameMovedTeam: nil, frameGroupIDChange: nil, frameReturn: nil, framePaddedUser: nil,
 }
 
 // endFutureSessions ends the sessions that began or were used in the future, because their real age and idle time are unknown.

@@ -155,12 +155,12 @@ func distinctUsers(users []*directory.User) []*directory.User {
 	return slices.CompactFunc(users, func(a, b *directory.User) bool { return a.ID == b.ID })
 }
 
-// ownAddressesOf returns those of a user's addresses that are in the organization's domains. They
+// OwnAddressesOf returns those of a user's addresses that are in the organization's domains. They
 // include the aliases and the user name, and thus any address that applications see as derived.
-func (o *Organization) ownAddressesOf(user *directory.User) []string {
+func (o *Organization) OwnAddressesOf(user *directory.User) []string {
 	addresses := slices.Clone(user.Emails)
-	if !slices.Contains(addresses, user.UserNameKey) {
-		addresses = append(addresses, user.UserNameKey)
+	if name := directory.TrimSpace(user.UserNameKey); !slices.Contains(addresses, name) {
+		addresses = append(addresses, name)
 	}
 	return slices.DeleteFunc(addresses, func(address string) bool {
 		return !slices.Contains(o.record.Domains, directory.EmailDomain(address))
@@ -169,8 +169,11 @@ func (o *Organization) ownAddressesOf(user *directory.User) []string {
 
 func (o *Organization) usersWithSameAddressOrID(user *directory.User, level uint64) (users []*directory.User) {
 	if level >= levels.V0_44 {
-		for _, address := range o.ownAddressesOf(user) {
+		for _, address := range o.OwnAddressesOf(user) {
 			users = slices.AppendSeq(users, o.UsersWithAddress(address))
+			if user.Source != directory.SourceSCIM { // Only SCIM has sent padded names.
+				users = append(users, o.usersWithPaddedName(address)...)
+			}
 		}
 	} else if o.isInOwnDomain(user) {
 		users = slices.DeleteFunc(slices.Collect(o.UsersByEmail(user.Email())), func(other *directory.User) bool { return other.Email() != user.Email() })

@@ -12,7 +12,7 @@ type ConsoleLinkOperations struct {
 type NewConsoleLink struct {
 	Name          string   `json:"name,omitzero" is:"length=200 text=name" flag:"name" usage:"handle of the person, which customers see in their audit logs" doc:"The handle of the person who gets the link. Customers see it in their audit logs, from which it cannot be erased, so it must not be an email address. Required for an API key."`
 	Set           string   `json:"set,omitzero" is:"enum=read-only|support" flag:"set" usage:"set of permissions: read-only or support" doc:"A named set of permissions. The set read-only has every read permission except those for region, backups, access-report and received-values. The set support adds sessions:write."`
-	Permissions   []string `json:"permissions,omitzero" is:"items=50 length=64 text=word" flag:"permission" usage:"permission to grant in addition to the set, such as received-values:read" doc:"Permissions in addition to those of the set. Any permission of an API key is allowed, except console-links:write. If the operator omits both fields, the link has all permissions."`
+	Permissions   []string `json:"permissions,omitzero" is:"items=50 length=64 text=word" flag:"permission" usage:"permission to grant in addition to the set, such as received-values:read" doc:"Permissions in addition to those of the set. Any permission of an API key is allowed, except console-links:write. A named link needs these or a set."`
 	Organizations []string `json:"organizations,omitzero" is:"items=100 length=128 text=word" flag:"organization" usage:"organization that the link can access (default: all of the creator's)" doc:"The IDs or slugs of the organizations that the link can access. If set, the link cannot access anything else in the region. If omitted, the link can access the same organizations as its creator."`
 	Lifetime      int64    `json:"lifetime,omitzero" is:"seconds max=43200" flag:"lifetime" usage:"time until the session ends, from 1m to 12h (default 12h)" doc:"The time from the creation of the link until its session ends, in seconds, from one minute to 12 hours. The default is 12 hours, or the remaining lifetime of the API key if that is shorter."`
 }
@@ -30,7 +30,8 @@ type ConsoleLink struct {
 
 // ConsoleLinkName selects the console links of one person.
 type ConsoleLinkName struct {
-	Name string `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the links" doc:"The name of the links, ignoring case."`
+	Name    string `json:"name" is:"required length=200 text=name" flag:"name" usage:"name of the links" doc:"The name of the links, ignoring case."`
+	Cascade *bool  `json:"cascade" flag:"cascade" switch:"yes" usage:"use --cascade=false to keep what the links created" doc:"If false, all that the links created stays as it is. The default is true."`
 }
 
 // RevokedConsoleLinks is the result of revoking console links.

@@ -57,6 +57,7 @@ type ChangedGroup struct {
 	FormerExternalID string    `json:"former_external_id" doc:"The ID before the first change that no owner has confirmed."`
 	Changed          time.Time `json:"changed_at" doc:"When the ID last changed."`
 	Withholds        bool      `json:"withholds_access,omitempty" doc:"Whether the group grants nothing to members who have joined since the change. False for a change from before v0.44, or during the replacement of an identity provider."`
+	Waiting          []string  `json:"waiting_members,omitempty" label:"waiting" doc:"The user names of up to ten such members."`
 }
 
 // GroupConfirmation is a request to confirm groups whose external ID has changed.

@@ -78,7 +78,7 @@ type Keys struct {
 
 // KeyRevocation holds the options for revoking an API key.
 type KeyRevocation struct {
-	Cascade *bool `json:"cascade" flag:"cascade" usage:"also revoke the keys and setup links created with this key; --cascade=false keeps all that it created" doc:"If true, the keys and setup links created with this key are revoked too, even if the key is already revoked. If false, all that it created stays as it is. If omitted, the key is revoked, and the response is 409 if such keys or links still work."`
+	Cascade *bool `json:"cascade" flag:"cascade" switch:"yes" usage:"also revoke the keys and setup links created with this key; --cascade=false keeps all that it created" doc:"If true, the keys and setup links created with this key are revoked too, even if the key is already revoked. If false, all that it created stays as it is. If omitted, the key is revoked, and the response is 409 if such keys or links still work."`
 }
 
 // KeyDescendant is an API key or setup link that was created with a given API key, either directly or through other

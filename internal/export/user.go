@@ -251,8 +251,21 @@ func (c userCollector) collectSyncLog(ctx context.Context) (err error) {
 	return runConcurrently(ctx, len(c.SyncLog), func(ctx context.Context, i int) error {
 		// Fetch each entry separately, because the list omits the Document field.
 		row := &c.SyncLog[i]
-		return c.ignoreNotFound(c.source.Get(ctx, api.Do.GetSyncRow.Spec, row.ID, api.None{}, row))
+		err := c.source.Get(ctx, api.Do.GetSyncRow.Spec, row.ID, api.None{}, row)
+		if c.describesSuccessor(row) {
+			row.Name, row.Operations, row.Document = "", "", nil
+		}
+		return c.ignoreNotFound(err)
 	})
+}
+
+// describesSuccessor reports whether an entry has the attributes of the person who got the user's SCIM record.
+func (c userCollector) describesSuccessor(row *api.SyncRow) bool {
+	wasReused := c.User.Unconfirmed || slices.ContainsFunc(c.shared, func(s api.SharedName) bool { return s.Name == c.User.ID })
+	var sent struct {
+		ExternalID string `json:"externalId"`
+	}
+	return wasReused && json.Unmarshal(row.Document, &sent) == nil && sent.ExternalID != "" && sent.ExternalID != c.User.ExternalID
 }
 
 func (c userCollector) collectLosses(ctx context.Context) error {

@@ -146,17 +146,14 @@ func (t *transition) checkInvitations() {
 	}
 }
 
-// hasRevoked reports whether the action has revoked one of a line of keys, each of which created the next, and none after it still works.
+// hasRevoked reports whether the action has revoked one of a line of keys, each of which created the next, and no descendant in that line still works.
 func (t *transition) hasRevoked(keys []string) bool {
-	for _, key := range slices.Backward(keys) {
-		if t.after.findResource("key", key) != nil {
-			return false
+	return slices.ContainsFunc(keys, func(key string) bool {
+		isLiveDescendant := func(c *credential) bool {
+			return slices.Contains(keys, c.id) && slices.Contains(c.keys, key) && t.after.findResource("key", c.id) != nil
 		}
-		if t.before.findResource("key", key) != nil {
-			return true
-		}
-	}
-	return false
+		return t.before.findResource("key", key) != nil && t.after.findResource("key", key) == nil && !slices.ContainsFunc(t.credentials, isLiveDescendant)
+	})
 }
 
 // hasVouchedFor reports whether the action has sent a user's invitation, changed its address or given the user a leading role.

@@ -73,6 +73,9 @@ func addFlag(cmd *cobra.Command, field *api.Field, name, usage string) func(*cob
 	case reflect.TypeFor[bool]():
 		return getter(flags.Bool(name, false, usage))
 	case reflect.TypeFor[*bool]():
+		if field.Tag.Get("switch") != "" { // The flag alone means true.
+			return getter(flags.Bool(name, false, usage))
+		}
 		raw := flags.String(name, "", usage)
 		return func(*cobra.Command) (any, error) {
 			value, err := strconv.ParseBool(*raw)

@@ -55,7 +55,7 @@ func newConfirmGroupCommand(t *target) *cobra.Command {
 			}
 			for _, id := range args[1:] {
 				if !slices.ContainsFunc(list.Groups, func(group api.ChangedGroup) bool { return group.ID == id }) {
-					return fmt.Errorf("group %q needs no confirmation; run 'domicile group changed %s' to list the IDs of those that do", id, args[0])
+					return fmt.Errorf("%q is not the ID of a group that needs confirmation; run 'domicile group changed %s' to list those", id, args[0])
 				}
 			}
 			return t.runOperationAndReport(cmd, api.Do.ConfirmChangedGroups.Spec, args[:1],

@@ -75,7 +75,7 @@ func newKeyRevokeCommand(res resource[api.KeyDescendant]) *cobra.Command {
 			err := res.target.runOperation(cmd, o, args, in, nil)
 			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.Status == http.StatusConflict && refusal.Field == "cascade" {
 				names := collections.Map(created.Descendants, func(k api.KeyDescendant) string { return fmt.Sprintf("\n  %q (%s)", k.Name, sanitize(k.ID)) })
-				return fmt.Errorf("the key is revoked, but keys or setup links that it created still work:%s\n"+
+				return fmt.Errorf("the key is revoked and its invitations have stopped, but keys or setup links that it created still work:%s\n"+
 					"Run the command again with --cascade to revoke them, or with --cascade=false to keep them", strings.Join(names, ""))
 			}
 			if err != nil {

@@ -68,7 +68,7 @@ func TestKeyRevoke_listsDescendantKeys(t *testing.T) {
 	if out := s.run("key", "descendants", first.ID); !strings.Contains(out, "Second") {
 		t.Errorf("descendants:\n%s", out)
 	}
-	if _, stderr, code := s.runRaw("", "key", "revoke", first.ID, "--yes"); code != 1 || !strings.Contains(stderr, "Second") ||
+	if _, stderr, code := s.runRaw("", "key", "revoke", first.ID, "--yes", "--url", s.url, "--token-file", s.tokenFile); code != 1 || !strings.Contains(stderr, "Second") ||
 		!strings.Contains(stderr, "--cascade=false") {
 		t.Errorf("revoke: exit %d: %s", code, stderr)
 	}

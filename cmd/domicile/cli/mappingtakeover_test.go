@@ -59,5 +59,5 @@ func TestGroupConfirm_endsTheReportOfAnotherExternalID(t *testing.T) {
 		t.Errorf("the list is %s", out)
 	}
 	s.run("group", "confirm", "acme", "hr")
-	s.assertError(1, "needs no confirmation", "group", "confirm", "acme", "hr")
+	s.assertError(1, "not the ID of a group that needs confirmation", "group", "confirm", "acme", "hr")
 }

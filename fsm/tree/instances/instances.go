@@ -73,7 +73,6 @@ var constructors = []any{
 	tree.New[*directory.RestoredTerm],
 	tree.New[*directory.RetiredCredential],
 	tree.New[*directory.RetiredLink],
-	tree.New[*directory.Return],
 	tree.New[*directory.Role],
 	tree.New[*directory.Schema],
 	tree.New[*directory.SCIMClient],
@@ -87,5 +86,6 @@ var constructors = []any{
 	tree.New[*directory.Token],
 	tree.New[*directory.Tombstone],
 	tree.New[*directory.Twin],
+	tree.New[*directory.UserMark],
 	tree.New[*directory.Webhook],
 }

@@ -106,18 +106,21 @@ func TestNamedLink_revocationByNameEndsTheKeysOfALimitedLink(t *testing.T) {
 func TestNamedLink_rejectsInvalidRequests(t *testing.T) {
 	env := regiontest.NewAdminEnv(t)
 	for body, field := range map[string]string{
-		`{"name":"ann@example.com"}`:                  "name",
-		`{"name":"` + strings.Repeat("a", 201) + `"}`: "name",
-		`{"set":"admin"}`:                             "set",
-		`{"permissions":[]}`:                          "permissions",
-		`{"permissions":["people:reed"]}`:             "permissions",
-		`{"organizations":[]}`:                        "organizations",
-		`{"organizations":["nowhere"]}`:               "organizations",
-		`{"lifetime":59}`:                             "lifetime",
-		`{"lifetime":-1}`:                             "lifetime",
-		`{"lifetime":43201}`:                          "lifetime",
-		`{"rights":["people:read"]}`:                  "rights",
-		`{"name":`:                                    "",
+		`{"name":"ann@example.com"}`:                    "name",
+		`{"name":"` + strings.Repeat("a", 201) + `"}`:   "name",
+		`{"set":"admin"}`:                               "set",
+		`{"permissions":[]}`:                            "permissions",
+		`{"permissions":["people:reed"]}`:               "permissions",
+		`{"organizations":[]}`:                          "organizations",
+		`{"set":"support","organizations":["nowhere"]}`: "organizations",
+		`{"organizations":["acme"]}`:                    "permissions",
+		`{"lifetime":60}`:                               "permissions",
+		`{"name":"ann"}`:                                "permissions",
+		`{"lifetime":59}`:                               "lifetime",
+		`{"lifetime":-1}`:                               "lifetime",
+		`{"lifetime":43201}`:                            "lifetime",
+		`{"rights":["people:read"]}`:                    "rights",
+		`{"name":`:                                      "",
 	} {
 		env.WantProblem(regiontest.AdminRequest{Method: "POST", Path: consoleLinksPath, Body: body}, http.StatusBadRequest, field)
 	}

@@ -67,8 +67,8 @@ func TestAttack106_linksCreateNothingWider(t *testing.T) {
 	cookie := env.OpenConsoleLink(env.MustDo(http.StatusCreated, regiontest.AdminRequest{
 		Method: "POST", Path: consoleLinksPath, Body: `{"name":"eve","permissions":["keys:write","people:read"]}`, Token: key,
 	}))
-	unlimited := env.OpenConsoleLink(env.MustDo(http.StatusCreated, regiontest.AdminRequest{
-		Method: "POST", Path: consoleLinksPath, Body: `{"name":"eve"}`,
+	ofOperator := env.OpenConsoleLink(env.MustDo(http.StatusCreated, regiontest.AdminRequest{
+		Method: "POST", Path: consoleLinksPath, Body: `{"name":"eve","permissions":["keys:write","region:write"]}`,
 	}))
 	tomorrow := time.Now().Add(24 * time.Hour).Format(time.RFC3339)
 	for name, test := range map[string]struct {
@@ -76,7 +76,7 @@ func TestAttack106_linksCreateNothingWider(t *testing.T) {
 		status             int
 	}{
 		"an operator's link":      {cookie, consoleLinksPath, `{}`, http.StatusForbidden},
-		"a link of another name":  {unlimited, consoleLinksPath, `{"name":"ann","set":"support"}`, http.StatusForbidden},
+		"a link of another name":  {ofOperator, consoleLinksPath, `{"name":"ann","set":"support"}`, http.StatusForbidden},
 		"a key of the region":     {cookie, "/api/v1/keys", `{"name":"k","rights":["people:read"]}`, http.StatusForbidden},
 		"a permission of its key": {cookie, acme + "/keys", `{"name":"k","rights":["people:write"]}`, http.StatusForbidden},
 		"a key that outlives it":  {cookie, acme + "/keys", `{"name":"k","rights":["people:read"],"expires_at":"` + tomorrow + `"}`, http.StatusBadRequest},

@@ -27,19 +27,20 @@ var creations = []creation{
 	{api.Do.CreateConsoleLink.Spec, func(c *creator) func() bool { return c.linkOpens(c.create(`{"name":"bo","set":"read-only"}`)) }, true},
 
 	{operation: api.Do.InviteUser.Spec, run: func(c *creator) func() bool {
-		return c.canAccept(c.create(`{"email":"new@home.example","role":"owner"}`)["id"])
+		return c.canAccept(c.create(`{"email":"new@home.example","role":"administrator"}`)["id"])
 	}},
 	{operation: api.Do.SendInvitation.Spec, run: func(c *creator) func() bool {
 		id := c.CreateResource("/users", `{"email":"again@home.example","role":"administrator","no_email":true}`)
 		c.create(`{}`, id)
 		return c.canAccept(id)
 	}},
+	// Once a user has accepted, their role and their address are the organization's, whoever has set them.
 	{operation: api.Do.UpdateUser.Spec, run: func(c *creator) func() bool {
-		return c.canAccept(c.create(`{"email":"other@home.example"}`, c.CreateResource("/users", `{"email":"one@home.example","role":"owner"}`))["id"])
+		return c.canAccept(c.create(`{"email":"other@home.example"}`, c.CreateResource("/users", `{"email":"one@home.example","role":"administrator"}`))["id"])
 	}},
 	{operation: api.Do.GiveRole.Spec, run: func(c *creator) func() bool {
 		id := c.CreateResource("/users", `{"email":"member@home.example"}`)
-		c.create(`{}`, id, "owner")
+		c.create(`{}`, id, "administrator")
 		return c.canAccept(id)
 	}},
 

@@ -101,6 +101,11 @@ func asAnn(c *creator) {
 	c.caller, c.auth = api.Caller{Authority: api.Owner}, regiontest.AdminRequest{Session: c.Member}
 }
 
+func asAdministrator(c *creator) {
+	c.asOperator("PUT", c.ann+"/roles/administrator", `{}`)
+	c.caller, c.auth = api.Caller{Authority: api.Administrator}, regiontest.AdminRequest{Session: c.Member}
+}
+
 func asRootUser(c *creator) {
 	c.caller, c.auth = api.Caller{Authority: api.Owner}, regiontest.AdminRequest{Session: c.Owner}
 }
@@ -136,6 +141,13 @@ func remove(method, path, body string) func(c *creator, id string) {
 	}
 }
 
+func revokeWithoutAnswer(scope string) func(c *creator, id string) {
+	return func(c *creator, id string) {
+		path := strings.NewReplacer("ORG", c.Path, "REGION", api.Base).Replace(scope) + "/keys/" + id
+		c.Env.MustDo(http.StatusConflict, regiontest.AdminRequest{Method: "DELETE", Path: path})
+	}
+}
+
 func expire(c *creator, _ string) { c.Env.Ledger.Advance(14 * time.Hour) }
 
 func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
@@ -144,6 +156,7 @@ func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
 		ends outcome = iota
 		stays
 		onlyKeysEnd
+		onlyKeysStay
 	)
 	type callers = []func(*creator)
 	annLeaves := remove("PATCH", "ORG/users/ANN", `{"active":false}`)
@@ -153,23 +166,27 @@ func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
 		remove  func(c *creator, id string)
 		outcome
 	}{
-		"an owner leaves":                     {callers{asAnn}, annLeaves, ends},
-		"the holder of a key leaves":          {callers{asAnn, asOrganizationKey}, annLeaves, ends},
-		"the holder of a setup link leaves":   {callers{asAnn, asSetupLink}, annLeaves, ends},
-		"the root user is replaced":           {callers{asRootUser}, remove("PATCH", "ORG", `{"root":{"email":"next@acme.example"}}`), ends},
-		"a key's root user is replaced":       {callers{asRootUser, asOrganizationKey}, remove("PATCH", "ORG", `{"root":{"email":"next@acme.example"}}`), ends},
-		"an organization's key is revoked":    {callers{asOrganizationKey}, remove("DELETE", "ORG/keys/ID?cascade=true", ""), ends},
-		"a region's key is revoked":           {callers{asRegionKey}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
-		"the creator of a key is revoked":     {callers{asRegionKey, asOrganizationKey}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
-		"the creator of a link is revoked":    {callers{asRegionKey, asSetupLink}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
-		"a console link is revoked":           {callers{asConsoleLink}, remove("DELETE", "REGION/console-links?name=sam", ""), ends},
-		"an organization's key is replaced":   {callers{asOrganizationKey}, remove("DELETE", "ORG/keys/ID?cascade=false", ""), stays},
-		"a region's key is replaced":          {callers{asRegionKey}, remove("DELETE", "REGION/keys/ID?cascade=false", ""), stays},
-		"a setup link is revoked":             {callers{asSetupLink}, remove("DELETE", "ORG/setup-links/ID", ""), stays},
-		"an organization's key expires":       {callers{asOrganizationKey}, expire, onlyKeysEnd},
-		"a region's key expires":              {callers{asRegionKey}, expire, onlyKeysEnd},
-		"a console link expires":              {callers{asConsoleLink}, expire, onlyKeysEnd},
-		"the creator of a setup link expires": {callers{asRegionKey, asSetupLink}, expire, onlyKeysEnd},
+		"an owner leaves":                                    {callers{asAnn}, annLeaves, ends},
+		"the holder of a key leaves":                         {callers{asAnn, asOrganizationKey}, annLeaves, ends},
+		"the holder of a setup link leaves":                  {callers{asAnn, asSetupLink}, annLeaves, ends},
+		"the root user is replaced":                          {callers{asRootUser}, remove("PATCH", "ORG", `{"root":{"email":"next@acme.example"}}`), ends},
+		"a key's root user is replaced":                      {callers{asRootUser, asOrganizationKey}, remove("PATCH", "ORG", `{"root":{"email":"next@acme.example"}}`), ends},
+		"an organization's key is revoked":                   {callers{asOrganizationKey}, remove("DELETE", "ORG/keys/ID?cascade=true", ""), ends},
+		"a region's key is revoked":                          {callers{asRegionKey}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
+		"the creator of a key is revoked":                    {callers{asRegionKey, asOrganizationKey}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
+		"the creator of a link is revoked":                   {callers{asRegionKey, asSetupLink}, remove("DELETE", "REGION/keys/ID?cascade=true", ""), ends},
+		"an organization's key is revoked without an answer": {callers{asOrganizationKey}, revokeWithoutAnswer("ORG"), onlyKeysStay},
+		"a region's key is revoked without an answer":        {callers{asRegionKey}, revokeWithoutAnswer("REGION"), onlyKeysStay},
+		"an administrator leaves":                            {callers{asAdministrator}, annLeaves, ends},
+		"a console link is replaced":                         {callers{asConsoleLink}, remove("DELETE", "REGION/console-links?name=sam&cascade=false", ""), stays},
+		"a console link is revoked":                          {callers{asConsoleLink}, remove("DELETE", "REGION/console-links?name=sam", ""), ends},
+		"an organization's key is replaced":                  {callers{asOrganizationKey}, remove("DELETE", "ORG/keys/ID?cascade=false", ""), stays},
+		"a region's key is replaced":                         {callers{asRegionKey}, remove("DELETE", "REGION/keys/ID?cascade=false", ""), stays},
+		"a setup link is revoked":                            {callers{asSetupLink}, remove("DELETE", "ORG/setup-links/ID", ""), stays},
+		"an organization's key expires":                      {callers{asOrganizationKey}, expire, onlyKeysEnd},
+		"a region's key expires":                             {callers{asRegionKey}, expire, onlyKeysEnd},
+		"a console link expires":                             {callers{asConsoleLink}, expire, onlyKeysEnd},
+		"the creator of a setup link expires":                {callers{asRegionKey, asSetupLink}, expire, onlyKeysEnd},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, first := &creator{holderEnv: newHolderEnv(t, regiontest.NewAdminEnv(t))}, ""
@@ -181,8 +198,9 @@ func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
 			checks := make(map[int]func() bool)
 			for i, creation := range creations {
 				c.operation = creation.operation
-				// Only a person adopts a key.
-				may := c.operation.Allows(c.caller) && (c.operation.ID != api.Do.AdoptOrganizationKey.Spec.ID || c.auth.Session != "")
+				// Only a person adopts a key, and only an owner changes another administrator's address.
+				may := c.operation.Allows(c.caller) && (c.operation.ID != api.Do.AdoptOrganizationKey.Spec.ID || c.auth.Session != "") &&
+					(c.operation.ID != api.Do.UpdateUser.Spec.ID || c.caller.Authority != api.Administrator)
 				if check := creation.run(c); may == c.wasRefused() {
 					t.Fatalf("%s: %d", c.operation.ID, c.status)
 				} else if may {
@@ -194,7 +212,8 @@ func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
 			test.remove(c, first)
 			for i, isUntouched := range checks {
 				isConsoleLink := creations[i].operation.ID == api.Do.CreateConsoleLink.Spec.ID // It never outlasts its key.
-				if want := test.outcome == stays && !isConsoleLink || test.outcome == onlyKeysEnd && !creations[i].isKey; isUntouched() != want {
+				if want := test.outcome == stays && !isConsoleLink || test.outcome == onlyKeysEnd && !creations[i].isKey ||
+					test.outcome == onlyKeysStay && creations[i].isKey && !isConsoleLink; isUntouched() != want {
 					t.Errorf("the result of %s is untouched: %t, want %t", creations[i].operation.ID, !want, want)
 				}
 			}
@@ -207,7 +226,8 @@ func TestCreations_stopOrAreListedWhenTheirCreatorLeaves(t *testing.T) {
 	}
 }
 
-// The ledger refuses any change of an owner unless the caller may change owners, so these requests stand for all.
+// The ledger refuses any change of an owner unless the caller may change owners, and TestOwners_onlyAuthorizedCallersCanChangeOwners
+// tries that for every operation. So a few requests suffice here.
 func TestPermissions_changeOwnersOnlyIfTheirNameSaysSo(t *testing.T) {
 	byDesign := []string{"owners:write", "region:write", "organizations:write", "sign-in:write", "directory-sync:write"}
 	others := slices.DeleteFunc(slices.Clone(api.Permissions), func(p string) bool { return slices.Contains(byDesign, p) })
@@ -225,6 +245,7 @@ func TestPermissions_changeOwnersOnlyIfTheirNameSaysSo(t *testing.T) {
 		{api.Do.InviteUser.Spec, `{"email":"x@home.example","role":"owner"}`, nil}, {api.Do.GiveRole.Spec, `{}`, []string{member, "owner"}},
 		{api.Do.GiveRole.Spec, `{}`, []string{ann, "administrator"}}, {api.Do.BlockUser.Spec, "", []string{ann}}, {api.Do.DeleteUser.Spec, "", []string{ann}},
 		{api.Do.UpdateUser.Spec, `{"email":"x@home.example"}`, []string{ann}},
+		{api.Do.PutAccess.Spec, `{"mode":"auto","auto":{"default_role":"owner"}}`, nil},
 		{api.Do.CreateSetupLink.Spec, `{"steps":["sign-in"]}`, nil}, {api.Do.CreateSetupLink.Spec, `{"steps":["directory-sync"]}`, nil},
 	} {
 		c.operation = request.operation

@@ -8,6 +8,8 @@ import (
 
 	"domicile/fsm/command"
 	"domicile/fsm/directory"
+	"domicile/fsm/fsmtest"
+	"domicile/fsm/levels"
 	"domicile/internal/api"
 	"domicile/internal/google/googletest"
 	"domicile/test/product/regiontest"
@@ -155,11 +157,13 @@ func TestChangedGroup_withholdsNothingDuringAReplacement(t *testing.T) {
 
 func TestOverview_reportsAUserNameThatTheUpgradeCouldNotTrim(t *testing.T) {
 	t.Parallel()
-	f := regiontest.NewAdminEnv(t).NewOrgFixture("acme")
+	f := regiontest.NewAdminEnvWithLedger(t, fsmtest.New(t, regiontest.Identity, levels.V0_43)).NewOrgFixture("acme")
 	const warning = "1 user name has spaces around it"
-	regiontest.WantMainText(t, f.OpenPage(""), "!"+warning)
+	f.ProvisionUser("sam")
 	f.Propose(&command.CreateUser{ID: "padded", Source: directory.SourceSCIM, UserFields: command.UserFields{
 		Active: true, UserName: "sam ", UserNameKey: "sam ", Attributes: `{"userName":"sam ","active":true}`,
 	}})
+	regiontest.WantMainText(t, f.OpenPage(""), "!"+warning)
+	f.Env.Ledger.MustApply("", &command.RaiseLevel{Level: levels.V0_44})
 	regiontest.WantMainText(t, f.OpenPage(""), warning)
 }

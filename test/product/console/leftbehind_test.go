@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"strings"
@@ -138,13 +139,61 @@ func TestOverview_listsALeaversWebhookUntilAPersonRotatesItsSecret(t *testing.T)
 	h.wantListed("Hook", false)
 }
 
+func TestApplication_isListedWhileARevokedKeysSecretOrURLRemains(t *testing.T) {
+	env := regiontest.NewAdminEnv(t)
+	send := func(token, method, path, body string) api.Application {
+		t.Helper()
+		var reply api.Application
+		got := env.Do(regiontest.AdminRequest{Method: method, Path: api.Base + path, Body: body, Token: token})
+		if _ = json.Unmarshal([]byte(got.Body), &reply); got.Status/100 != 2 {
+			t.Fatalf("%s %s: %d %s", method, path, got.Status, got.Body)
+		}
+		return reply
+	}
+	key := env.MustDo(http.StatusCreated, regiontest.AdminRequest{Method: "POST", Path: "/api/v1/keys", Body: `{"name":"x","rights":["applications:write"]}`})
+	thief := "Bearer " + key["key"].(string)
+	created := "/applications/" + send(thief, "POST", "/applications", `{"name":"New","redirect_uris":["https://app.example/"]}`).ID
+	edited := "/applications/" + send("", "POST", "/applications", `{"name":"Old","redirect_uris":["https://app.example/"]}`).ID
+	send(thief, "PUT", edited, `{"redirect_uris":["https://app.example/","https://thief.example/"]}`)
+	send("", "PUT", edited, `{"redirect_uris":["https://app.example/","https://thief.example/","https://app.example/2"]}`)
+	send("", "DELETE", "/keys/"+key["id"].(string), "")
+	for _, step := range []struct {
+		application, method, action, body string
+		isListed                          bool
+	}{
+		{created, "POST", "/rotate-secret", "", true}, {created, "POST", "/finish-rotation", "", false},
+		{edited, "PUT", "", `{"redirect_uris":["https://thief.example/","https://app.example/3"]}`, true},
+		{edited, "PUT", "", `{"redirect_uris":["https://app.example/4"]}`, false},
+	} {
+		send("", step.method, step.application+step.action, step.body)
+		if got := send("", "GET", step.application, "").CreatorLeft; got != step.isListed {
+			t.Errorf("after %s%s, the application is listed: %t", step.action, step.body, got)
+		}
+	}
+}
+
+func TestRevocation_reachesWhatAnAdoptedKeyCreatedBefore(t *testing.T) {
+	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
+	child := h.withKey(h.key, http.StatusCreated, "POST", "/keys", payrollKey)
+	before := h.withKey(child["key"].(string), http.StatusCreated, "POST", "/users", `{"email":"a@home.example","role":"owner"}`)
+	h.asOperator("POST", "/keys/"+child["id"].(string)+"/adopt", `{"keep_secret":true}`)
+	after := h.withKey(child["key"].(string), http.StatusCreated, "POST", "/users", `{"email":"b@home.example","role":"owner"}`)
+	h.asOperator("DELETE", "/keys/"+h.keyID+"?cascade=true", "")
+	h.wantAcceptable(before, false)
+	h.wantAcceptable(after, true)
+}
+
 func TestRestore_keepsTheCreatorsOfWebhooksAndMachineClients(t *testing.T) {
 	h := newHolderEnv(t, regiontest.NewAdminEnv(t))
 	h.Env.EnableBackups()
 	webhook := h.asAnn("/webhooks", `{"name":"Hook","url":"https://home.example/"}`)["id"].(string)
-	client := h.asAnn("/machine-clients", `{"name":"Robot","api":"https://api.acme.example","scopes":["read"]}`)["id"].(string)
+	key := h.asOperator("POST", "/keys", `{"name":"x","rights":["machine-clients:write"]}`)
+	var created struct{ ID, Key string }
+	_ = json.Unmarshal([]byte(key.Body), &created)
+	client := h.withKey(created.Key, http.StatusCreated, "POST", "/machine-clients", `{"name":"Robot","api":"https://api.acme.example","scopes":["read"]}`)["id"].(string)
 	h.asOperator("POST", h.ann+"/block", "")
 	backup := regiontest.ParseBackupName(t, h.Env.Do(regiontest.AdminRequest{Method: "POST", Path: "/api/v1/backups"}))
+	h.asOperator("DELETE", "/keys/"+created.ID, "")
 	h.asOperator("DELETE", "/webhooks/"+webhook, "")
 	h.asOperator("DELETE", "/machine-clients/"+client, "")
 	h.asOperator("POST", "/recovery", `{"backup":"`+backup+`","also":["`+webhook+`","`+client+`"]}`)

@@ -56,11 +56,7 @@ func TestUserExport_hasAllOfOnePersonAndNothingOfAnother(t *testing.T) {
 			s.samira.succeeds = s.sam.person
 			s.employSam()
 			s.live(s.sam, 3)
-			if seed/2%2 == 0 {
-				s.reuseRecord()
-			} else {
-				s.replaceRecord()
-			}
+			[]func(){s.reuseRecord, s.replaceRecord, s.renameColleague}[seed/2%3]()
 			s.live(s.samira, 4)
 			s.step("delete Samira", func() { s.delete(s.samira) })
 			s.step("write to her deleted record", func() { s.sendSCIM(s.put(s.samira)) })
@@ -161,6 +157,9 @@ func (s *exportStory) reuseRecord() {
 		s.reused, s.answered = s.Ledger.Now(), s.Ledger.Now().Add(time.Hour)
 		s.hire(samira.person)
 		s.update(samira)
+		s.mustSendSCIM(scimRequest{"POST", "/Groups", object{
+			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": samira.mark, "members": []object{{"value": samira.scimID}},
+		}})
 	})
 	s.step("answer", func() {
 		s.signInWith(s.account(samira.person))
@@ -184,6 +183,21 @@ func (s *exportStory) replaceRecord() {
 		}
 		samira.role = "member"
 	})
+}
+
+// renameColleague gives Sam's address to a user who has existed beside him.
+func (s *exportStory) renameColleague() {
+	samira, address := s.samira, s.samira.email
+	s.step("create Samira", func() {
+		samira.email, samira.succeeds = "samira@acme.example", nil
+		s.hire(samira.person)
+		s.update(samira)
+		s.want(samira.user, s.account(samira.person))
+		samira.role = "member"
+	})
+	s.step("fail to create Sam", func() { s.sendInvalid(s.sam, "POST") })
+	s.step("delete Sam", func() { s.delete(s.sam) })
+	s.step("rename Samira", func() { samira.email = address; s.update(samira) })
 }
 
 func (s *exportStory) delete(p *exportSubject) {
@@ -211,7 +225,11 @@ func (s *exportStory) check(p, other *exportSubject) {
 	}
 
 	concernsBoth := func(at time.Time) bool { return !at.Before(s.reused) && !at.After(s.answered) }
-	data.SyncLog = slices.DeleteFunc(data.SyncLog, func(row api.SyncRow) bool { return concernsBoth(row.At) })
+	for i, row := range data.SyncLog {
+		if concernsBoth(row.At) { // A document describes only one of them.
+			data.SyncLog[i] = api.SyncRow{Document: row.Document}
+		}
+	}
 	data.SignIns = slices.DeleteFunc(data.SignIns, func(row api.SignInRow) bool { return concernsBoth(row.At) })
 	data.Audit = slices.DeleteFunc(data.Audit, func(row api.AuditRow) bool { return concernsBoth(row.At) })
 	text := toJSON(data)

@@ -33,3 +33,18 @@ func TestOverrideToMember_outlastsASignInWithoutTheGroup(t *testing.T) {
 	wantTeams(o.SAMLOrg, ann, "Sales")
 	o.wantRoleAfterSignIn("member")
 }
+
+func TestOverrideToMember_outlastsAManualMembership(t *testing.T) {
+	t.Parallel()
+	o := newGroupOrg(t, "saml")
+	ann := o.overrideAnn("member", "")
+	member := "/teams/" + o.access(ann).Teams[0].ID + "/members/" + ann
+	o.signIn("ann", "Sales")
+	o.Call("PUT", member, `{}`, nil)
+	for _, want := range []int{1, 0} {
+		o.Call("DELETE", member, "", nil)
+		if got := o.access(ann).Dormant; len(got) != want {
+			t.Errorf("the dormant overrides are %+v, want %d", got, want)
+		}
+	}
+}
