@@ -36,7 +36,9 @@ func (s *Service) revokeKey(ctx context.Context, call api.Call, in api.KeyRevoca
 		return api.None{}, err
 	}
 	key, exists := view.Key(directory.OrganizationID(call.Organization), directory.KeyID(call.ID))
-	keepWork := !exists || key.Kind == directory.KeySetupLink // A link is revoked when its setup is done, and a repeat adds nothing.
+	// A setup link is revoked when its work is done. A missing key may have been such a link, unless it has descendants.
+	keepWork := exists && key.Kind == directory.KeySetupLink ||
+		!exists && len(s.findDescendants(view, call, map[string]bool{directory.ActorKeyPrefix + call.ID: true})) == 0
 	if in.Cascade != nil {
 		keepWork = !*in.Cascade
 	}

@@ -25,7 +25,9 @@ func (s *Service) getStoredUser(ctx context.Context, call api.Call, _ api.None) 
 	user := personBehind(o, current)
 	if deleted, ok := o.DeletedUser(user.ID); ok {
 		record := *deleted
-		record.User = user
+		if record.User = user; user != current {
+			record.Groups = nil // Some may be the next person's.
+		}
 		out.User = s.toAPIDeletedUser(call, o, &record)
 	} else {
 		out.User = s.toAPIUserWithGroups(call, o, user, access.OwnGroups(o, user))

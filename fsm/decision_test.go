@@ -249,3 +249,15 @@ func TestDifferentPerson_isRejectedAboveTheLimit(t *testing.T) {
 		Connection: "connection", Subject: "new", HoldVersion: version, User: userID(1), Create: true, Profile: new(testUserFields(1, true)),
 	}, directory.KindTooLarge)
 }
+
+func TestConfirmedLink_endsWhenItsUserGivesUpTheAccountsName(t *testing.T) {
+	const name = "hal@acme.example"
+	l, _ := newLedgerWithHold(t)
+	l.mustApply("acme", &command.LinkAccount{Connection: "connection", Subject: "address:" + name, User: userID(0), Names: []string{name}})
+	for _, next := range []string{"ann.roe@acme.example", name, "gil@acme.example"} {
+		l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: namedUserFields(next, true)})
+		if link, _ := l.organization("acme").LinkOf(userID(0), "connection"); (link.Confirmed == "") != (next == "gil@acme.example") {
+			t.Errorf("after the rename to %s, the link is %+v", next, link)
+		}
+	}
+}

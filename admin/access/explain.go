@@ -139,7 +139,7 @@ func explainTeam(
 // excluded by the group filter.
 func explainUnknownTeam(o *state.Organization, user *directory.User, name string) api.AccessExplanation {
 	out := api.AccessExplanation{Outcome: "unknown", UserName: user.UserName}
-	for _, group := range findGroupsExcludedByFilter(o, user) {
+	for _, group := range findGroupsExcludedByFilter(o, o, user) {
 		if key := directory.Fold(name); key == directory.Fold(group.DisplayName) || key == directory.Fold(group.Formerly) {
 			out.Outcome = "filtered"
 			out.Access.WithoutTeam = []api.GroupWithoutTeam{group}

@@ -35,7 +35,7 @@ func (s *Service) GetUserAccess(ctx context.Context, call api.Call, _ api.None) 
 // ToAPIUserAccess converts a user's derived access to its API form.
 func ToAPIUserAccess(o *state.Organization, user *directory.User, derived *directory.Access) api.UserAccess {
 	out := newAccessRenderer(o).toAPIAccess(derived)
-	out.WithoutTeam = findGroupsExcludedByFilter(o, user)
+	out.WithoutTeam = findGroupsExcludedByFilter(o, o, user)
 	return out
 }
 
@@ -44,11 +44,12 @@ func (s *Service) StoredAccess(view *state.View, o *state.Organization, caller a
 	active := *user
 	active.Active = true
 	var facts directory.Facts = beforeReuse{o, user}
-	if deleted, ok := o.DeletedUser(user.ID); ok {
+	if deleted, ok := o.DeletedUser(user.ID); ok && o.FormerPersonOf(user) == nil {
 		facts = afterRestore{o, deleted}
 	}
 	found := directory.Derive(o.Rules(), facts, &active, s.now())
-	out := ToAPIUserAccess(o, &active, &found)
+	out := newAccessRenderer(o).toAPIAccess(&found)
+	out.WithoutTeam = findGroupsExcludedByFilter(o, facts, &active)
 	out.Dormant = findDormantOverrides(o, facts, user, s.now())
 	nameActors(view, o, caller, &out)
 	return out
@@ -137,12 +138,12 @@ func findLastTeamName(o *state.Organization, id directory.TeamID) string {
 }
 
 // findGroupsExcludedByFilter returns the user's groups that would be teams if the group filter did not exclude them.
-func findGroupsExcludedByFilter(o *state.Organization, user *directory.User) (groups []api.GroupWithoutTeam) {
+func findGroupsExcludedByFilter(o *state.Organization, facts directory.Facts, user *directory.User) (groups []api.GroupWithoutTeam) {
 	rules, settings := o.Rules(), o.Rules().Settings()
 	if settings.Mode != directory.AccessAuto || settings.Waiting || !user.Active {
 		return nil
 	}
-	for m := range o.MembershipsOf(user.Number) {
+	for m := range facts.MembershipsOf(user.Number) {
 		if m.Group.IsFromProvider() && !m.Group.HasCededTeam && rules.GroupAppliesTo(m.Group, user) && !rules.MatchesFilter(m.Group.DisplayNameKey) {
 			groups = append(groups, api.GroupWithoutTeam{
 				UserGroup: api.UserGroup{ID: string(m.Group.ID), DisplayName: m.Group.DisplayName},

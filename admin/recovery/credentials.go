@@ -62,7 +62,7 @@ func (p *planner) currentAuthor(author directory.Author) directory.Author {
 	}
 	for actor := range strings.FieldsSeq(author.Keys) {
 		key, existed := p.then.region.KeyByActor(id, actor)
-		if _, exists := now.KeyByActor(id, actor); existed && !exists && !key.Expired(now.Timestamp()) {
+		if _, exists := now.KeyByActor(id, actor); existed && !exists && key.Kind != directory.KeySetupLink && !key.Expired(now.Timestamp()) {
 			author.Creator = actor
 		}
 	}

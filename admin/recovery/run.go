@@ -342,7 +342,13 @@ func (r *recovery) takeBackupForUndo(ctx context.Context, now *state.View) error
 // items that this request changed, so that an undo cannot restore something that another caller revoked.
 func (r *recovery) collectUndoIDs(before, after orgView) (ids []string) {
 	p := planner{then: before, now: after, exactly: true, apply: func(now orgView, s step) orgView {
-		if s.optIn && r.touched[s.key()] {
+		endedWithParent := false
+		if add, ok := s.payload.(*command.AddSubdomains); ok {
+			parent := s
+			parent.ID = add.Parent
+			endedWithParent = r.touched[parent.key()]
+		}
+		if s.optIn && (r.touched[s.key()] || endedWithParent) {
 			ids = append(ids, s.ID)
 			_, isConnection := s.payload.(*command.PutConnection)
 			// A connection or client returns without identity assertions, so this plan lacks the step that turns them on.

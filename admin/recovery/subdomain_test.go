@@ -90,3 +90,15 @@ func TestRecover_returnsSubdomainsInTheirOrder(t *testing.T) {
 		t.Errorf("the domains are %q, want %q", got, want)
 	}
 }
+
+func TestUndo_returnsTheSubdomainsThatEndedWithTheirParent(t *testing.T) {
+	w := newWorld(t)
+	w.changeSettings(func(s *settings) { s.Domains, s.BreakGlass = nil, nil })
+	in := api.Recovery{Backup: w.takeBackup(), RemoveNewer: true, ExtraIDs: []string{"acme.example"}}
+	w.changeSettings(func(s *settings) { s.Domains = []string{"acme.example"} })
+	w.addSubdomain()
+	done := w.restore(in)
+	w.wantSubdomain(false)
+	w.undo(done)
+	w.wantSubdomain(true)
+}

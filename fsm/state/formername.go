@@ -89,11 +89,27 @@ func (s *State) recordRemovedNames(o *Organization, old, user *directory.User) {
 	removed := slices.DeleteFunc(append([]string{old.UserNameKey}, old.Emails...), func(name string) bool {
 		return name == user.UserNameKey || slices.Contains(user.Emails, name)
 	})
+	if s.level >= levels.V0_44 && len(removed) > 0 {
+		o.endConfirmationsOf(user.ID, removed)
+	}
 	if s.level >= levels.V0_41 { // Aliases must not evict the external ID, user name and primary address of the same change.
 		removed = removed[:min(len(removed), directory.MaxFormerNames-1)]
 	}
 	for _, name := range removed {
 		s.putFormerName(o, old.ID, name, false)
+	}
+}
+
+// endConfirmationsOf ends an owner's confirmation of the links whose account has one of the names that a user gives up. If the user
+// lacked that name at the time too, the fingerprint would fit again, and admit the next person to get the name.
+func (o *Organization) endConfirmationsOf(user directory.ResourceID, names []string) {
+	for _, link := range slices.Collect(o.LinksOf(user)) {
+		_, subject, _ := strings.Cut(link.Subject, ":")
+		if link.Confirmed != "" && (slices.Contains(names, link.Account.Email) || slices.Contains(names, directory.LowerASCII(subject))) {
+			next := *link
+			next.Confirmed = ""
+			Links.Put(o, &next)
+		}
 	}
 }
 

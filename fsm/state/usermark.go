@@ -42,6 +42,12 @@ func (o *Organization) PaddedUsers() (users []*directory.User) {
 	return users
 }
 
+// usersWithPaddedName returns the users whose name is the given one, followed by white space. No index finds leading white space.
 func (o *Organization) usersWithPaddedName(trimmed string) []*directory.User {
-	return slices.DeleteFunc(o.PaddedUsers(), func(user *directory.User) bool { return directory.TrimSpace(user.UserNameKey) != trimmed })
+	if paddedUsers.Count(o) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Collect(o.UsersByNamePrefix(trimmed)), func(user *directory.User) bool {
+		return directory.TrimSpace(user.UserNameKey) != trimmed
+	})
 }

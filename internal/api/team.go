@@ -11,7 +11,7 @@ type TeamOperations struct {
 	DeleteTeam       Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team" may:"administrator teams:write" doc:"Delete a manually created team" is:"refuses=409" more:"Fails if any group is mapped to the team."`
 	ListTeamMembers  Operation[UserSearch, TeamMembers] `call:"GET /organizations/:id/teams/:team/members" may:"person teams:read" doc:"List a team's members and why each one belongs to the team"`
 	PutTeamMember    Operation[Given, UserAccess]       `call:"PUT /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Manually add a user to a team, or change the user's team role" is:"refuses=409"`
-	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or team role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group. Also removes a dormant override, even if its team no longer exists."`
+	RemoveTeamMember Operation[None, None]              `call:"DELETE /organizations/:id/teams/:team/members/:user" may:"person teams:write" doc:"Remove a user's manually assigned team membership or team role" is:"refuses=409" more:"Returns 409 if the user still belongs to the team through an identity provider group. Also removes an override, even if its team no longer exists. An override to member outlasts a manual membership, and takes a second call."`
 }
 
 // TeamFields holds the editable fields of a team.

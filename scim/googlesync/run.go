@@ -156,7 +156,10 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 		return err
 	}
 	reader{r.client, r.snapshot, read}.confirmMemberships(readCtx)
-	return r.compareAndWrite(ctx, read)
+	if err := r.compareAndWrite(ctx, read); err != nil || !r.hasAdopted {
+		return err
+	}
+	return r.compareAndWrite(ctx, read) // The second plan may have deleted a user who has a duplicate.
 }
 
 // needsSecondPlan reports whether the first plan's writes may have left more to do. A plan removes only the users and memberships that

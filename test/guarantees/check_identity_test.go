@@ -226,6 +226,9 @@ var followedFields = []string{"user_name", "display_name", "emails", "attributes
 // isOwnChangeAtSignIn reports whether a change is one that the identity provider may make to an owner during a sign-in. It
 // may update the names of the user who signs in, and replace links of that user or of that account.
 func (t *transition) isOwnChangeAtSignIn(c factChange, user string) bool {
+	if t.action.operation == "local sign-in" { // Proving an imported address ends the links that nobody had verified.
+		return c.kind == "link" && user == t.actor.user && t.before.findResource("user", user).getBool("email_unverified")
+	}
 	if t.signIn == nil || t.signIn.sent == nil {
 		return false
 	}

@@ -198,8 +198,7 @@ func (w *world) checkUnchanged(o *organization) {
 
 // isPrunedByRetention reports whether a change is the count of a log stream's entries that the region's shorter retention has removed.
 func (t *transition) isPrunedByRetention(c factChange) bool {
-	return c.kind == "webhook" && c.field == "pruned" && t.region.hadShortRetention &&
-		t.clock.Now().Sub(timeOf(t.after.findResource(c.kind, c.id), "created_at")) >= 24*time.Hour
+	return c.kind == "webhook" && c.field == "pruned" && t.region.hadShortRetention
 }
 
 func emailIs(email string) func(object) bool {

@@ -39,7 +39,7 @@ type region struct {
 	log      bytes.Buffer
 	mirror   mirror
 	checked  uint64 // the ledger's seq at the last check
-	// hadShortRetention is set once the operator has let events expire after one day.
+	// hadShortRetention is set once the operator has let events or log entries expire after one day.
 	hadShortRetention bool
 	// application is the client ID of a public application that receives listedAttributes.
 	application string

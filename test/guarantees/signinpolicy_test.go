@@ -20,7 +20,7 @@ var policySteps = []stepKind{{3, (*stepContext).tightenSignInPolicy}}
 func (sc *stepContext) openLocalSession(address, user string) (id, cookie string) {
 	token, hash := seal.MintToken("dom_" + sc.region.ID + "_session_")
 	session := seal.NewID()
-	by := &actor{name: "browser", mayChangeOwners: address == sc.rootEmail()}
+	by := &actor{name: "browser", user: user, mayChangeOwners: address == sc.rootEmail()}
 	sc.newSubstep().withActor(by).sendAndCheck("local sign-in", "sign in locally as "+address, nil, func() response {
 		result, err := sc.region.ledger.Propose(sc.t.Context(), command.Command{
 			Organization: directory.OrganizationID(sc.id), Actor: directory.ActorRegion, Payload: &command.OpenLocalSession{

@@ -2,7 +2,9 @@ package guarantees
 
 import (
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 	"strings"
 
 	"domicile/fsm/command"
@@ -151,7 +153,7 @@ func (sc *stepContext) changeRegionWideResources() {
 	settings["audit_days"], settings["sign_in_days"] = pick(sc, -1, 0, 1), pick(sc, -1, 0, 1)
 	admin(do.PreviewSettings.Spec, settings)
 	admin(do.PutSettings.Spec, settings)
-	sc.region.hadShortRetention = sc.region.hadShortRetention || settings["event_days"] == 1
+	sc.region.hadShortRetention = sc.region.hadShortRetention || slices.Contains(slices.Collect(maps.Values(settings)), any(1))
 	admin(do.CreateConsoleLink.Spec, nil)
 	sc.checkGuarantees(&action{operation: sc.operation, actor: operator})
 }

@@ -161,6 +161,12 @@ func (s *exportStory) reuseRecord() {
 			"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Group"}, "displayName": samira.mark, "members": []object{{"value": samira.scimID}},
 		}})
 	})
+	s.step("filter her group out", func() {
+		const settings = `{"mode":"auto","auto":{"filter":["none"]}`
+		var preview struct{ Preview string }
+		s.Call("POST", "/access/preview", settings+"}", &preview)
+		s.Call("PUT", "/access", settings+`,"preview":"`+preview.Preview+`"}`, nil)
+	})
 	s.step("answer", func() {
 		s.signInWith(s.account(samira.person))
 		s.answerTruthfully(samira.person)
