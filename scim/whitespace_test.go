@@ -126,6 +126,9 @@ func TestWhiteSpace_doesNotHideALogEntryFromAnErasure(t *testing.T) {
 		_, err := env.Create(t.Context(), env.actor, scim.Users, fmt.Appendf(nil, body, name, ","+twoPrimaries), scim.Query{})
 		requireSCIMError(t, err, 400, "invalidValue")
 	}
+	_, err := env.Create(t.Context(), env.actor, scim.Users,
+		[]byte(`{"userName":"third","emails":[{"value":"`+"\u00a0"+`marker@acme.example"}],`+twoPrimaries+"}"), scim.Query{})
+	requireSCIMError(t, err, 400, "invalidValue")
 	env.readSyncLog(t)
 	env.ledger.MustApply(env.org, &command.DeleteUser{ID: directory.ResourceID(id), Erase: true})
 	if log := fmt.Sprintf("%+v", env.readSyncLog(t)); strings.Contains(log, "marker") {

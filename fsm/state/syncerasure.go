@@ -48,6 +48,9 @@ func eraseFromSyncLog(e *erasure) {
 	for _, name := range names {
 		keys = append(keys, nameKey(name.value))
 		payloads = append(payloads, l.payloads.findMentions(directory.SearchKey(name.value))...)
+		if e.state.level >= levels.V0_44 {
+			payloads = append(payloads, l.payloads.findMentions(paddedMention+directory.SearchKey(name.value))...)
+		}
 	}
 	// Each row must be visited once, because the result for one name can depend on what was removed for another.
 	visited := make(map[packed.Position]bool)
@@ -56,10 +59,10 @@ func eraseFromSyncLog(e *erasure) {
 		if visited[position] {
 			return false
 		}
-		mentions := row.SearchKeys()
+		mentions := e.state.searchKeysOf(row)
 		for _, name := range names {
 			if _, ok := slices.BinarySearch(mentions, directory.SearchKey(name.value)); ok && e.redactSyncRow(row, name) {
-				changed, visited[position], mentions = true, true, row.SearchKeys()
+				changed, visited[position], mentions = true, true, e.state.searchKeysOf(row)
 			}
 		}
 		return changed
@@ -71,6 +74,14 @@ func eraseFromSyncLog(e *erasure) {
 		row.Document, row.Operations = "", "" // A row that mentions the person in its payload was visited above.
 		return redact(row)
 	})
+}
+
+// searchKeysOf returns the values in a row that may identify a person, also without the white space that SCIM has sent.
+func (t *tables) searchKeysOf(row *directory.SyncRow) []string {
+	if t.level < levels.V0_44 {
+		return row.SearchKeys()
+	}
+	return withTrimmedKeys(row.SearchKeys(), "")
 }
 
 // redactSyncRow removes a name from a row that mentions it, and reports whether the name was the erased person's.
@@ -159,7 +170,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 			return
 		}
 	}
-	for _, key := range row.SearchKeys() {
+	for _, key := range t.searchKeysOf(row) {
 		switch {
 		case isErased(directory.ResourceID(key)):
 			// The ID itself is harmless, but the request may also contain the person's name.

@@ -50,8 +50,25 @@ func newSyncPayload(row *directory.SyncRow, isLocal bool) syncPayload {
 
 func (p *syncPayload) size() int { return len(p.document) + len(p.operations) }
 
+// paddedMention precedes the trimmed form of a padded key in the index. The levels before v0.44 must not find such rows.
+const paddedMention = "\x00"
+
 func (p *syncPayload) searchKeys() []string {
-	return (&directory.SyncRow{Document: p.document, SyncNote: directory.SyncNote{Operations: p.operations}}).SearchKeys()
+	return withTrimmedKeys((&directory.SyncRow{Document: p.document, SyncNote: directory.SyncNote{Operations: p.operations}}).SearchKeys(), paddedMention)
+}
+
+// withTrimmedKeys adds the trimmed form of each padded key to a sorted list, after a prefix.
+func withTrimmedKeys(keys []string, prefix string) []string {
+	count := len(keys)
+	for _, key := range keys {
+		if trimmed := directory.TrimSpace(key); trimmed != key && trimmed != "" {
+			keys = append(keys, prefix+trimmed)
+		}
+	}
+	if len(keys) > count {
+		slices.Sort(keys)
+	}
+	return slices.Compact(keys)
 }
 
 func syncPayloadFields(f wire.Fields, p *syncPayload) {
