@@ -261,3 +261,14 @@ func TestConfirmedLink_endsWhenItsUserGivesUpTheAccountsName(t *testing.T) {
 		}
 	}
 }
+
+func TestConfirmedLink_endsWithANameThatTheLedgerCannotFold(t *testing.T) {
+	l, _ := newLedgerWithHold(t)
+	l.mustApply("acme", &command.LinkAccount{Connection: "connection", Subject: "name:Émile", User: userID(0), Names: []string{"émile"}})
+	for _, next := range []string{"émile", "gil"} {
+		l.mustApply("acme", &command.ReplaceUser{ID: userID(0), UserFields: namedUserFields(next, true)})
+	}
+	if link, _ := l.organization("acme").LinkOf(userID(0), "connection"); link.Confirmed != "" {
+		t.Errorf("the link is %+v", link)
+	}
+}

@@ -44,6 +44,7 @@ func (tx *txn) trimStoredUsers(found *state.Organization) {
 		}
 	}
 	tx.state.AddTrimmedFormerNames(found)
+	tx.state.TrimSyncFailureNames(found)
 }
 
 // trimExistingUser keeps a user name whose trimmed form belongs to another user.

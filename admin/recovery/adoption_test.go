@@ -97,6 +97,22 @@ func TestUndo_bringsBackAKeyWithItsAdopter(t *testing.T) {
 	w.wantPayrollKeyAdopted(directory.KeyActive)
 }
 
+func TestRecover_keepsTheCreatorOfATokenWhoseKeyReturnsToo(t *testing.T) {
+	w := newWorld(t)
+	w.createPayrollKey()
+	w.applyAs("key:payroll", &command.CreateKey{ID: "child", Hash: newSecret, KeyFields: w.newKeyFields("key:payroll", "user:ann")})
+	w.applyAs("key:child", &command.CreateToken{Tokens: []command.NewToken{{ID: "okta", Hash: directory.Hash{22}, Name: "Okta", Kind: directory.TokenBearer}}})
+	before, _ := orZero(w.view().Organization(acme)).Token("okta")
+	name := w.takeBackup()
+	w.MustApply(acme, &command.RevokeToken{ID: "okta"})
+	w.MustApply(acme, &command.DeleteKey{ID: "child"})
+	w.MustApply(acme, &command.DeleteKey{ID: "payroll"})
+	w.restore(api.Recovery{Backup: name, ExtraIDs: []string{"payroll", "child", "okta"}})
+	if after, ok := orZero(w.view().Organization(acme)).Token("okta"); !ok || after.Author != before.Author {
+		t.Errorf("the token is %+v, want the author %+v", after, before.Author)
+	}
+}
+
 func TestRecover_withoutCopySaysThatAKeyMayHaveBeenAdopted(t *testing.T) {
 	w := newWorld(t)
 	w.createPayrollKey()

@@ -20,6 +20,12 @@ const (
 // restored only if it is explicitly selected.
 func (p *planner) restoreCredentials() {
 	id, at := p.now.Record().ID, p.now.region.Timestamp()
+	// Keys come first, so that what a returning key created does not count as the work of a revoked one.
+	for old := range p.then.region.KeysOf(id) {
+		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
+			p.restoreKey(old)
+		}
+	}
 	for old := range p.then.SCIMClients() {
 		if _, exists := p.now.SCIMClient(old.ID); !exists {
 			create := &command.CreateSCIMClient{
@@ -43,11 +49,6 @@ func (p *planner) restoreCredentials() {
 				ID: old.ID, Hash: old.Hash, Name: old.Name, Hint: old.Hint, Expires: old.Expires, Kind: old.Kind, Author: p.currentAuthor(old.Author),
 			}}}
 			p.applyStep(p.newTokenStep(changeRestore, old, create).requireOptIn(reasonRevoked))
-		}
-	}
-	for old := range p.then.region.KeysOf(id) {
-		if _, exists := p.now.region.Key(id, old.ID); !exists && old.Kind == directory.KeyAPI && !old.Expired(at) {
-			p.restoreKey(old)
 		}
 	}
 }

@@ -105,7 +105,9 @@ func (s *State) recordRemovedNames(o *Organization, old, user *directory.User) {
 func (o *Organization) endConfirmationsOf(user directory.ResourceID, names []string) {
 	for _, link := range slices.Collect(o.LinksOf(user)) {
 		_, subject, _ := strings.Cut(link.Subject, ":")
-		if link.Confirmed != "" && (slices.Contains(names, link.Account.Email) || slices.Contains(names, directory.LowerASCII(subject))) {
+		// The ledger cannot fold case beyond ASCII, so such a subject may be any of the names.
+		mayBeSubject := slices.Contains(names, directory.LowerASCII(subject)) || !directory.IsASCII(subject)
+		if link.Confirmed != "" && (mayBeSubject || slices.Contains(names, link.Account.Email)) {
 			next := *link
 			next.Confirmed = ""
 			Links.Put(o, &next)

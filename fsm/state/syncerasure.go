@@ -84,6 +84,31 @@ func (t *tables) searchKeysOf(row *directory.SyncRow) []string {
 	return withTrimmedKeys(row.SearchKeys(), "")
 }
 
+// redactMention also removes a detail that quotes the value with white space around it.
+func (t *tables) redactMention(row *directory.SyncRow, key string) {
+	if row.RedactMention(key); t.level < levels.V0_44 {
+		return
+	}
+	for _, quoted := range row.SearchKeys() {
+		if directory.TrimSpace(quoted) == key {
+			row.RedactMention(quoted)
+		}
+	}
+}
+
+// TrimSyncFailureNames removes the white space that SCIM could leave around the names of failed requests before v0.44. An
+// erasure finds such a row only by its name.
+func (s *State) TrimSyncFailureNames(found *Organization) {
+	if !slices.ContainsFunc(slices.Collect(found.SyncFailures()), func(row *directory.SyncRow) bool { return directory.IsPadded(row.Name) }) {
+		return
+	}
+	o, _ := s.WritableOrganization(found.record.ID)
+	syncFormat.Edit(&o.sync.logs[directory.SyncFailed], LogQuery{}, func(row *directory.SyncRow) packed.Action {
+		row.Name = directory.TrimSpace(row.Name)
+		return packed.Replace
+	})
+}
+
 // redactSyncRow removes a name from a row that mentions it, and reports whether the name was the erased person's.
 func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
 	id, key := string(e.user.ID), directory.SearchKey(name.value)
@@ -96,11 +121,11 @@ func (e *erasure) redactSyncRow(row *directory.SyncRow, name personName) bool {
 	case subject != "" && directory.SearchKey(row.Name) == key && e.state.level >= levels.V0_42:
 		e.state.anonymizeOtherUsersRow(row) // Until a reused record is split, the next person's requests are logged under the former user.
 	case subject != "" || row.Resource == "Group":
-		row.RedactMention(key)
+		e.state.redactMention(row, key)
 	case (name.isDisplayName || name.value == id) && row.Name != "" && directory.SearchKey(row.Name) != key:
 		// The request is about another user, for example one who shares the erased person's display name or
 		// reports to that person.
-		row.RedactMention(key)
+		e.state.redactMention(row, key)
 	default: // The request is not tied to a user, as with a failed POST or a search.
 		row.Anonymize()
 		if directory.SearchKey(string(row.ID)) == key && name.value != id {
@@ -177,7 +202,7 @@ func (t *tables) RedactErasedUsers(o *Organization, row *directory.SyncRow) {
 			row.DropRequestData()
 		case row.Changed || !t.ShouldRedactName(o, key, row.At, row.Failed()):
 		case row.Resource == "Group" || o.IsIDInUse(row.ID) && directory.SearchKey(row.Name) != key:
-			row.RedactMention(key)
+			t.redactMention(row, key)
 		default:
 			t.anonymizeOtherUsersRow(row)
 			if directory.SearchKey(string(row.ID)) == key {

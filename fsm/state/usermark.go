@@ -42,12 +42,12 @@ func (o *Organization) PaddedUsers() (users []*directory.User) {
 	return users
 }
 
-// usersWithPaddedName returns the users whose name is the given one, followed by white space. No index finds leading white space.
+// usersWithPaddedName returns the users whose name is the given one with white space after it, or with one space before it. No index
+// finds other leading white space.
 func (o *Organization) usersWithPaddedName(trimmed string) []*directory.User {
 	if paddedUsers.Count(o) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Collect(o.UsersByNamePrefix(trimmed)), func(user *directory.User) bool {
-		return directory.TrimSpace(user.UserNameKey) != trimmed
-	})
+	users := slices.AppendSeq(slices.Collect(o.UsersByNamePrefix(trimmed)), o.UsersByNamePrefix(" "+trimmed))
+	return slices.DeleteFunc(users, func(user *directory.User) bool { return directory.TrimSpace(user.UserNameKey) != trimmed })
 }

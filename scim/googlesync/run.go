@@ -152,14 +152,17 @@ func (r *run) readAndWrite(ctx context.Context) (err error) {
 	if err := r.compareAndWrite(ctx, read); err != nil || !r.needsSecondPlan() {
 		return err
 	}
-	if err := r.reload(ctx); err != nil {
+	planAgain := func() error {
+		if err := r.reload(ctx); err != nil {
+			return err
+		}
+		reader{r.client, r.snapshot, read}.confirmMemberships(readCtx)
+		return r.compareAndWrite(ctx, read)
+	}
+	if err := planAgain(); err != nil || !r.hasAdopted {
 		return err
 	}
-	reader{r.client, r.snapshot, read}.confirmMemberships(readCtx)
-	if err := r.compareAndWrite(ctx, read); err != nil || !r.hasAdopted {
-		return err
-	}
-	return r.compareAndWrite(ctx, read) // The second plan may have deleted a user who has a duplicate.
+	return planAgain() // The second plan may have deleted a user who has a duplicate.
 }
 
 // needsSecondPlan reports whether the first plan's writes may have left more to do. A plan removes only the users and memberships that

@@ -115,7 +115,11 @@ func (t *transition) recordFailure() {
 	if t.ifFailed != nil {
 		t.failures = append(t.failures, t.ifFailed)
 	}
-	if t.signIn != nil && t.signIn.sent != nil {
+	switch {
+	case t.signIn == nil || t.signIn.sent == nil:
+	case t.signIn.overtaken: // The answer of a replaced provider is not read, so only the typed address is known.
+		t.failures = append(t.failures, &failure{names: []string{t.signIn.person.email()}})
+	default:
 		sent := t.signIn.sent
 		t.failures = append(t.failures, &failure{
 			user: t.signIn.refusal.getString("user"), account: sent, text: strings.Join(sent.values(), " ") + sent.displayName,

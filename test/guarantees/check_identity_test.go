@@ -196,12 +196,12 @@ func (t *transition) isRefusalTrue() bool {
 }
 
 // hasOnlySharedID reports whether several active SCIM users have the account's ID, so that it identifies none of them, and no link or
-// address connects the account with a user.
+// address connects the account with an active user.
 func (t *transition) hasOnlySharedID(sent *assertion) bool {
 	holders := t.before.filterResources("user", fieldIs("source", "scim"), fieldIs("external_id", sent.externalID()), isActiveAtSource)
 	return len(holders) > 1 && !slices.ContainsFunc(t.before.resources["user"], func(user object) bool {
 		isLinked := slices.ContainsFunc(t.accounts[user.id()], func(a *knownAccount) bool { return a.isRemembered() && a.hasSameID(sent) })
-		return isLinked || namesOf(user).isPrimary(sent.address)
+		return isLinked || namesOf(user).isPrimary(sent.address) && isActiveAtSource(user)
 	})
 }
 
@@ -227,7 +227,7 @@ var followedFields = []string{"user_name", "display_name", "emails", "attributes
 // may update the names of the user who signs in, and replace links of that user or of that account.
 func (t *transition) isOwnChangeAtSignIn(c factChange, user string) bool {
 	if t.action.operation == "local sign-in" { // Proving an imported address ends the links that nobody had verified.
-		return c.kind == "link" && user == t.actor.user && t.before.findResource("user", user).getBool("email_unverified")
+		return c.kind == "link" && c.after == "" && user == t.actor.user && t.before.findResource("user", user).getBool("email_unverified")
 	}
 	if t.signIn == nil || t.signIn.sent == nil {
 		return false
