@@ -250,7 +250,11 @@ func (sc *stepContext) checkUnnamedColleague(p *person, user object) {
 		!slices.ContainsFunc(sc.now.allUsers(), func(other object) bool {
 			return other.id() != user.id() && namesOf(other).has(attempt.sent.userName)
 		})
-	if isForeseeable && attempt.user != user.id() && !sc.now.organizationRecord().getBool("suspended") {
+	// The test assumes that a provider to which the organization returns still sends the IDs that it sent before.
+	hasNewID := attempt.isHeld() && slices.ContainsFunc(sc.accounts[user.id()], func(a *knownAccount) bool {
+		return a.issuer == attempt.sent.issuer && a.subject() != attempt.sent.subject()
+	})
+	if isForeseeable && !hasNewID && attempt.user != user.id() && !sc.now.organizationRecord().getBool("suspended") {
 		sc.fail(noLockOut, "the test before a switch did not name a user who is lost", "%s", user.id())
 	}
 }
