@@ -202,6 +202,19 @@ func TestClientAssertion_staysRequiredForGrantThatHasUsedOne(t *testing.T) {
 	}
 }
 
+func TestClientAssertion_canBeRepeatedAfterTheRegionHadNoSigningKey(t *testing.T) {
+	h := newKeyHarness(t, onlyKey)
+	h.updateAPI(invoices, func(a *directory.APIFields) { a.Algorithm = directory.AlgorithmRSA })
+	request := codeGrantRequest(h.consent(firstClient), withAssertion(h.sign(nil))...)
+	if _, err := h.IssueTokens(t.Context(), request); directory.KindOf(err) != directory.KindUnavailable {
+		t.Fatalf("without an RSA key: %v", err)
+	}
+	h.addSigningKeyFor(directory.KeyIDTokenRSA)
+	if _, err := h.IssueTokens(t.Context(), request); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestClientAssertion_isAnnouncedWithDocuments(t *testing.T) {
 	h := newDocumentHarness(t)
 	for _, want := range []bool{true, false} {

@@ -46,6 +46,17 @@ func (s *Service) loadActiveSigningKey(view *state.View, use directory.KeyUse) (
 	return signer, key.ID, nil
 }
 
+// checkSigningKeys fails if a key is missing that an application's tokens may need.
+func (s *Service) checkSigningKeys(view *state.View, a *directory.Application) error {
+	_, _, err := s.loadActiveSigningKey(view, a.SigningKeyUse())
+	for _, api := range findCallableAPIs(view, a.ID) {
+		if err == nil {
+			_, _, err = s.loadActiveSigningKey(view, api.SigningKeyUse())
+		}
+	}
+	return err
+}
+
 func (s *Service) loadSigner(key *directory.SigningKey) (crypto.Signer, error) {
 	s.keys.mu.Lock()
 	defer s.keys.mu.Unlock()

@@ -53,6 +53,11 @@ func (s *Service) IssueTokens(ctx context.Context, r authserver.Request) (tokens
 	if err := authserver.RequireParams(r.Form, "grant_type"); err != nil {
 		return Tokens{}, err
 	}
+	if application.assertion != nil { // A client repeats a request that gets 503, and its assertion works only once.
+		if err := s.checkSigningKeys(view, application.Application); err != nil {
+			return Tokens{}, err
+		}
+	}
 	switch r.Form.Get("grant_type") {
 	case grantCode:
 		return s.redeemCode(ctx, view, application, &r)
