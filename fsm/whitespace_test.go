@@ -81,17 +81,19 @@ func TestPaddedName_stillReachesTheTwinAndTheInvitation(t *testing.T) {
 	}
 }
 
-func TestErasure_findsFailuresFromBeforeTheUpgradeByAPaddedName(t *testing.T) {
+func TestErasure_findsFailuresByAPaddedName(t *testing.T) {
 	l := newLedgerAt(t, levels.V0_43)
 	l.mustApply("acme", &command.CreateUser{ID: "ann", Source: directory.SourceSCIM, UserFields: namedUserFields("marker", true)})
-	l.logFailures(
-		directory.SyncRow{Resource: "User", Name: " marker"},
-		directory.SyncRow{Resource: "User", ID: userID(0), Detail: `"marker " is no manager`, Document: `{"manager":"marker "}`},
-	)
-	for range 20 { // A full segment is searched only through its filter.
-		l.logFailures(slices.Repeat([]directory.SyncRow{{Resource: "User", Name: "bo", Detail: "taken"}}, 100)...)
+	for _, row := range []directory.SyncRow{
+		{Resource: "User", Name: " marker"}, {Resource: "User", ID: userID(0), Detail: `userName "marker " is taken`},
+	} {
+		l.logFailures(row)
+		for range 20 { // A full segment is searched only through its filter.
+			l.logFailures(slices.Repeat([]directory.SyncRow{{Resource: "User", Name: "bo", Detail: "taken"}}, 100)...)
+		}
 	}
 	l.mustApply("", &command.RaiseLevel{Level: levels.V0_44})
+	l.logFailures(directory.SyncRow{Resource: "User", ID: userID(0), Detail: `"marker " is no manager`, Document: `{"manager":"marker "}`})
 	l.mustApply("acme", &command.DeleteUser{ID: "ann", Erase: true})
 	for row := range l.organization("acme").SyncFailures() {
 		if marker.MatchString(row.Name + row.Detail + row.Document) {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"domicile/fsm/directory"
 	"domicile/fsm/levels"
@@ -54,25 +55,26 @@ func eraseFromSyncLog(e *erasure) {
 	}
 	// Each row must be visited once, because the result for one name can depend on what was removed for another.
 	visited := make(map[packed.Position]bool)
-	redact := func(row *directory.SyncRow) (changed bool) {
+	redact := func(row *directory.SyncRow, keysOf func(*directory.SyncRow) []string) (changed bool) {
 		position := packed.Position{Seq: row.Seq, Ordinal: row.Ordinal}
 		if visited[position] {
 			return false
 		}
-		mentions := e.state.searchKeysOf(row)
+		mentions := keysOf(row)
 		for _, name := range names {
 			if _, ok := slices.BinarySearch(mentions, directory.SearchKey(name.value)); ok && e.redactSyncRow(row, name) {
-				changed, visited[position], mentions = true, true, e.state.searchKeysOf(row)
+				changed, visited[position], mentions = true, true, keysOf(row)
 			}
 		}
 		return changed
 	}
 	for _, position := range payloads {
-		l.redact(packed.At(position), redact)
+		l.redact(packed.At(position), func(row *directory.SyncRow) bool { return redact(row, e.state.searchKeysOf) })
 	}
+	// Segments can differ between nodes, so only the keys in their filters may select a row here. Those are not trimmed.
 	l.redact(LogQuery{Keys: keys}, func(row *directory.SyncRow) bool {
 		row.Document, row.Operations = "", "" // A row that mentions the person in its payload was visited above.
-		return redact(row)
+		return redact(row, (*directory.SyncRow).SearchKeys)
 	})
 }
 
@@ -96,15 +98,23 @@ func (t *tables) redactMention(row *directory.SyncRow, key string) {
 	}
 }
 
-// TrimSyncFailureNames removes the white space that SCIM could leave around the names of failed requests before v0.44. An
-// erasure finds such a row only by its name.
+// TrimSyncFailureNames removes the white space that SCIM could leave around the names in failed requests before v0.44, so that an
+// erasure still finds those rows when their payloads are gone.
 func (s *State) TrimSyncFailureNames(found *Organization) {
-	if !slices.ContainsFunc(slices.Collect(found.SyncFailures()), func(row *directory.SyncRow) bool { return directory.IsPadded(row.Name) }) {
+	if found.sync.logs[directory.SyncFailed].Len() == 0 {
 		return
 	}
 	o, _ := s.WritableOrganization(found.record.ID)
 	syncFormat.Edit(&o.sync.logs[directory.SyncFailed], LogQuery{}, func(row *directory.SyncRow) packed.Action {
-		row.Name = directory.TrimSpace(row.Name)
+		parts := strings.Split(row.Detail, `"`)
+		for quoted := 1; quoted < len(parts); quoted += 2 {
+			parts[quoted] = directory.TrimSpace(parts[quoted])
+		}
+		name, detail := directory.TrimSpace(row.Name), strings.Join(parts, `"`)
+		if name == row.Name && detail == row.Detail {
+			return packed.Keep
+		}
+		row.Name, row.Detail = name, detail
 		return packed.Replace
 	})
 }
